@@ -11,6 +11,7 @@ import io.coppice.coordination.Op;
 import io.coppice.parts.format.MetadataVersionFile;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
+import io.coppice.parts.write.FrozenFile;
 import io.coppice.replicated.log.Action;
 import io.coppice.replicated.log.DetachedOriginal;
 import io.coppice.replicated.probe.Probe;
@@ -97,6 +98,7 @@ final class FetchExecutor {
         twin.isPresent()
             && !here
             && !rewritten
+            && !replica.local().directory().exists("detached/" + twin.get() + "/" + FrozenFile.NAME)
             && replica.shared().isEmpty()
             && replica
                 .local()
@@ -150,11 +152,12 @@ final class FetchExecutor {
   private Optional<String> detached(PartName blocks, String checksum) throws IOException {
     for (PartName part : Replica.partNames(replica.parts().detached())) {
       try {
+        Disk files = replica.local().directory().within("detached/" + part);
+        // ClickHouse and earlier releases attach a frozen part with the file of its FREEZE.
         if (!part.disjoint(blocks)
             && !isListed(part)
-            && PartHeader.of(replica.local().directory().within("detached/" + part))
-                .totalChecksumHex()
-                .equalsIgnoreCase(checksum)) {
+            && (PartHeader.of(files).totalChecksumHex().equalsIgnoreCase(checksum)
+                || PartHeader.unfrozen(files).totalChecksumHex().equalsIgnoreCase(checksum))) {
           return Optional.of(part.text());
         }
       } catch (IOException | EngineException e) {

@@ -10,6 +10,7 @@ import io.coppice.base.hash.SipHash;
 import io.coppice.language.text.ByteText;
 import io.coppice.parts.format.ChecksumsFile;
 import io.coppice.parts.format.ColumnsFile;
+import io.coppice.parts.write.FrozenFile;
 import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
@@ -71,6 +72,13 @@ public record PartHeader(
     return of(
         partDirectory.readAll(ColumnsFile.NAME, ColumnsFile.LIMIT_BYTES),
         ChecksumsFile.read(checksums, partDirectory.describe(ChecksumsFile.NAME)));
+  }
+
+  /** Of the part in this directory, as it was before a FREEZE added its file. */
+  public static PartHeader unfrozen(Disk partDirectory) throws IOException {
+    return of(
+        partDirectory.readAll(ColumnsFile.NAME, ColumnsFile.LIMIT_BYTES),
+        FrozenFile.otherFiles(partDirectory));
   }
 
   /** Of a part with this columns.txt and these files. */

@@ -153,16 +153,6 @@ enum KnownFault {
                   .anyMatch(
                       past -> past.line().text().contains("materialize_ttl_after_modify = 0"))),
 
-  /**
-   * Frozen parts do not say which definition wrote them, so a name passes for its column or index.
-   */
-  FROZEN_PART_WITHOUT_ITS_DEFINITION(
-      at ->
-          at.line.has("copy frozen parts")
-              && at.earlier("(DROP|RENAME|CLEAR) COLUMN|DROP (INDEX|PROJECTION)|MODIFY an ALIAS")
-                  .findAny()
-                  .isPresent()),
-
   /** An ALTER runs its commands on parts, on the definition and on rows in an order of its own. */
   COMMANDS_OUT_OF_ORDER(
       at ->

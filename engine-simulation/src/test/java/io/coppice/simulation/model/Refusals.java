@@ -43,8 +43,8 @@ final class Refusals {
               "can't drop column .* depends on it",
               "Another part of the definition needs the column."),
           lasting(
-              "nothing was attached: this replica lacked",
-              "Only another replica has all the detached rows."),
+              "this replica lacked \\d+ of the parts",
+              "Only another replica has some of the detached rows."),
           lasting("^TABLE_ALREADY_EXISTS ", "The table is attached."),
           lasting(
               "needs a DEFAULT for what is NULL", "A NULL would have no value in the new type."),
@@ -72,9 +72,6 @@ final class Refusals {
           lasting(
               "^ARGUMENT_OUT_OF_BOUND producer",
               "The rows are not those after the producer's position."),
-          lasting(
-              "holds a lightweight UPDATE that cannot be applied here",
-              "A frozen patch knows its parts by their former names, so the update would be lost."),
           lasting("the primary key must stay a prefix", "The parts are sorted by the present key."),
           lasting("an index is of columns", "An index needs a column."),
           lasting("^NO_SUCH_PROJECTION_IN_TABLE ", "The projection is gone."),

@@ -345,7 +345,7 @@ public final class ReplicatedPartitions {
     if (!copy.sources().isEmpty() || !files.exists(ChecksumsFile.NAME)) {
       return Optional.empty();
     }
-    String checksum = PartHeader.of(files).totalChecksumHex();
+    String checksum = PartHeader.unfrozen(files).totalChecksumHex();
     // An old server cannot read the field, so beside servers only a rewritten part is worth it.
     return replica.shard().hasServers() && checksum.equals(copy.header().totalChecksumHex())
         ? Optional.empty()
@@ -392,7 +392,7 @@ public final class ReplicatedPartitions {
   private NewPart copyOfDetached(
       String detached, List<ListedPart> entry, List<String> copies, PartAdaptation adaptation)
       throws IOException {
-    PartName old = PartitionCommands.detachedPart(table, detached);
+    PartName old = adaptation.detachedName(detached);
     // 18.16 leaves the mutation in the name, which is right if there was no other since.
     boolean kept =
         store.settings().classic()

@@ -27,6 +27,7 @@ import io.coppice.engine.insert.InsertIds;
 import io.coppice.engine.insert.PartIds;
 import io.coppice.engine.insert.ReplicaIds;
 import io.coppice.engine.mergetree.AbstractMergeTreeStorage;
+import io.coppice.engine.runtime.IoAction;
 import io.coppice.engine.store.PartitionIds;
 import io.coppice.engine.store.RestoreList;
 import io.coppice.engine.table.AddedChecks;
@@ -313,6 +314,13 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
   @Override
   public Optional<PartName> unloadedPart() {
     return protocol.unloadedPart();
+  }
+
+  @Override
+  public void betweenAlters(IoAction action) throws IOException {
+    synchronized (store) {
+      action.run();
+    }
   }
 
   @Override

@@ -98,6 +98,23 @@ public final class PartFreezer {
       Optional<String> name,
       Renaming renaming)
       throws IOException {
+    freeze(table, parts, origins, name, (part, copy) -> {}, renaming);
+  }
+
+  /** Adds files to the copy of a part, durably, before the copy gets its name. */
+  public interface Finishing {
+    void run(Part part, Disk copy) throws IOException;
+  }
+
+  /** Freezes parts on several disks, and lets the caller finish each copy. */
+  public void freeze(
+      UUID table,
+      List<Part> parts,
+      Function<Part, Origin> origins,
+      Optional<String> name,
+      Finishing finishing,
+      Renaming renaming)
+      throws IOException {
     synchronized (PartFreezer.class) { // one number for one backup
       long number = increment();
       String backup = SHADOW + "/" + name.map(FileNames::escape).orElse(Long.toString(number));
@@ -124,6 +141,7 @@ public final class PartFreezer {
             SecondNames.ofDirectory(
                 origin.root(), Layout.store(table) + "/" + part.name().text(), temporary);
           }
+          finishing.run(part, origin.root().within(temporary));
         }
         for (Disk disk : used) {
           for (String path = directory; !path.isEmpty(); path = DiskPath.parent(path)) {

@@ -1,5 +1,6 @@
 package io.coppice.engine.table;
 
+import io.coppice.base.disk.AtomicFile;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -8,6 +9,7 @@ import io.coppice.language.parse.Parser;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Alter.Command;
 import io.coppice.language.statement.CreateTable;
+import io.coppice.language.type.DataType;
 import io.coppice.parts.format.ChecksumsFile;
 import io.coppice.parts.format.ColumnsFile;
 import io.coppice.parts.name.DetachedName;
@@ -31,6 +33,8 @@ import java.util.function.Function;
  *   format version: 1
  *   part name TAB hash of its checksums.txt and columns.txt TAB command
  *   detached_v1 part name TAB hash TAB DETACH
+ *   frozen_v1 TAB head TAB id of the log, a space, and a hash of the present definition
+ *   frozen_v1 TAB log TAB command
  * </pre>
  *
  * <p>Commands are in the order in which they were given. The hash tells a part from another that is
@@ -38,14 +42,21 @@ import java.util.function.Function;
  * A table without the file has no such parts.
  *
  * <p>A line of the second kind marks a part whose name shared blocks with another detached part at
- * its DETACH. The two have different rows. Earlier releases ignore such lines, and drop them at an
- * ALTER. Immutable.
+ * its DETACH. The two have different rows.
+ *
+ * <p>The log has the commands of all ALTERs since the table's first FREEZE, because a frozen part
+ * can come back at any time. Such a part records its position in the log. If another program has
+ * altered the table, the hash differs, and the log is given up.
+ *
+ * <p>Earlier releases ignore the lines with a version, and may drop them at an ALTER. Immutable.
  */
 public final class DetachedHistory {
   static final String FILE = "detached_history.txt";
 
   private static final String HEAD = "format version: 1";
   private static final String DETACHED = "detached_v1 ";
+  private static final String LOG_HEAD = "frozen_v1\thead";
+  private static final String LOG = "frozen_v1\tlog";
   private static final int LIMIT_BYTES = 256 << 20;
 
   private final Disk directory;
@@ -109,13 +120,82 @@ public final class DetachedHistory {
         .forEach(name -> kept.add(new Alter.DropElement(Alter.Element.INDEX, name, true)));
     added(table.create().projections(), after.projections(), CreateTable.Projection::name)
         .forEach(name -> kept.add(new Alter.DropElement(Alter.Element.PROJECTION, name, true)));
-    List<String> detached = kept.isEmpty() ? List.of() : table.partSet().detached();
-    if (detached.isEmpty()) {
+    List<String> detached = table.partSet().detached();
+    if (detached.isEmpty() && !table.directory().exists(FILE)) {
       return Map.of();
     }
-    Map<String, List<String>> lines = read(table.directory()).linesOf(detached);
+    DetachedHistory history = read(table.directory());
+    if ((kept.isEmpty() || detached.isEmpty()) && !history.missed.containsKey(LOG_HEAD)) {
+      return Map.of();
+    }
+    Map<String, List<String>> lines = history.linesOf(detached);
     lines.forEach((key, own) -> own.addAll(key.startsWith(DETACHED) ? List.of() : texts(kept)));
+    Optional<String> id = history.logId(table.create());
+    if (id.isPresent()) {
+      lines.put(LOG_HEAD, List.of(id.get() + " " + hash(after)));
+    } else {
+      lines.keySet().removeAll(List.of(LOG_HEAD, LOG));
+    }
     return file(lines);
+  }
+
+  /** Returns the end of the log, and first begins one if needed. No ALTER may run meanwhile. */
+  static String freezing(TableState table) throws IOException {
+    DetachedHistory history = read(table.directory());
+    Optional<String> id = history.logId(table.create());
+    if (id.isPresent()) {
+      return id.get() + " " + history.log().size();
+    }
+    String fresh = table.uuid() + "." + table.resources().config().time().wallMillis();
+    Map<String, List<String>> lines = new TreeMap<>(history.missed);
+    lines.remove(LOG);
+    lines.put(LOG_HEAD, List.of(fresh + " " + hash(table.create())));
+    AtomicFile.write(
+        table.directory(), FILE, file(lines).get(FILE).getBytes(StandardCharsets.UTF_8));
+    return fresh + " 0";
+  }
+
+  /** The ALTERs since a FREEZE; empty if the part is of another table, or the log was given up. */
+  Optional<List<Command>> since(FrozenPart part, CreateTable now) {
+    String[] position = part.position().split(" ", 2);
+    int count = Integer.parseInt(position[1]);
+    return logId(now)
+        .filter(id -> id.equals(position[0]) && count <= log().size())
+        .map(id -> parse(log().subList(count, log().size())));
+  }
+
+  private List<String> log() {
+    return missed.getOrDefault(LOG, List.of());
+  }
+
+  private Optional<String> logId(CreateTable now) {
+    String end = " " + hash(now);
+    return missed.getOrDefault(LOG_HEAD, List.of()).stream()
+        .filter(head -> head.endsWith(end))
+        .map(head -> head.substring(0, head.length() - end.length()))
+        .findFirst();
+  }
+
+  /** A hash of the parts of a definition whose changes the log must have. */
+  private static String hash(CreateTable create) {
+    StringBuilder text = new StringBuilder();
+    create
+        .columns()
+        .forEach(
+            column ->
+                text.append(column.name())
+                    .append(column.type().map(DataType::text).orElse(""))
+                    .append('\n'));
+    create
+        .indexes()
+        .forEach(
+            index ->
+                text.append(index.name())
+                    .append(index.expression().text())
+                    .append(index.type().text())
+                    .append('\n'));
+    create.projections().forEach(one -> text.append(one.name()).append(one.select()).append('\n'));
+    return FileHash.of(text.toString().getBytes(StandardCharsets.UTF_8)).numberHex();
   }
 
   /** A part that is about to be put into {@code detached/}, and all that it has missed. */
@@ -165,9 +245,13 @@ public final class DetachedHistory {
     return kept;
   }
 
-  /** A copy of what is recorded for some directories of {@code detached/}. */
+  /** A copy of what is recorded for frozen parts, and for some directories of {@code detached/}. */
   private Map<String, List<String>> linesOf(List<String> detached) throws IOException {
     Map<String, List<String>> lines = new TreeMap<>();
+    if (missed.containsKey(LOG_HEAD)) {
+      lines.put(LOG_HEAD, new ArrayList<>(missed.get(LOG_HEAD)));
+      lines.put(LOG, new ArrayList<>(log()));
+    }
     for (String name : detached) {
       Optional<String> key = key(name);
       if (key.isPresent()) {
@@ -179,7 +263,7 @@ public final class DetachedHistory {
     return lines;
   }
 
-  private static List<String> texts(List<Command> commands) {
+  static List<String> texts(List<Command> commands) {
     return commands.stream().map(command -> command.text().replace('\n', ' ')).toList();
   }
 
@@ -215,12 +299,11 @@ public final class DetachedHistory {
 
   /** The ALTERs that the part in a directory of {@code detached/} has missed. */
   List<Command> missedBy(String detached) throws IOException {
-    List<Command> commands = new ArrayList<>();
-    for (String text :
-        missed.isEmpty() ? List.<String>of() : key(detached).map(missed::get).orElse(List.of())) {
-      commands.addAll(Parser.alterCommands(text));
-    }
-    return commands;
+    return missed.isEmpty() ? List.of() : parse(key(detached).map(missed::get).orElse(List.of()));
+  }
+
+  private static List<Command> parse(List<String> texts) {
+    return texts.stream().flatMap(text -> Parser.alterCommands(text).stream()).toList();
   }
 
   /** The prefix of a directory is left out: an operator removes it before attaching the part. */

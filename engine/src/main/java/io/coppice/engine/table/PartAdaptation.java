@@ -1,6 +1,7 @@
 package io.coppice.engine.table;
 
 import io.coppice.base.disk.Disk;
+import io.coppice.base.disk.SecondNames;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -15,6 +16,7 @@ import io.coppice.language.statement.Alter.Command;
 import io.coppice.language.statement.Column;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.TableName;
 import io.coppice.language.type.DataType;
 import io.coppice.merge.mutate.MutationOptions;
 import io.coppice.merge.mutate.MutationTask;
@@ -32,10 +34,12 @@ import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableDependencies;
+import io.coppice.parts.write.FrozenFile;
 import io.coppice.parts.write.PartChange;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -44,6 +48,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -57,8 +62,10 @@ public final class PartAdaptation {
   private final TableState table;
   private final TableDefinition definition;
   private final DetachedHistory history;
+  private final Map<String, Optional<FrozenPart>> frozen = new HashMap<>();
 
   private final boolean allowsLoss;
+  private final boolean forced;
   private final boolean standard;
   private boolean readsDefaults;
 
@@ -70,6 +77,7 @@ public final class PartAdaptation {
   public PartAdaptation(TableState table, Map<String, Literal> settings) throws IOException {
     this.allowsLoss = ChangeKeys.COPPICE_ALLOW_VALUE_LOSS.in(settings);
     this.standard = TranslationBasis.isIn(settings) || QueryKeys.STANDARD_SQL.in(settings);
+    this.forced = ChangeKeys.COPPICE_ALLOW_ROW_LOSS.in(settings);
     this.table = table;
     this.definition = table.definition();
     this.history = DetachedHistory.read(table.directory());
@@ -84,22 +92,39 @@ public final class PartAdaptation {
    * @throws EngineException if it cannot be made to fit
    */
   public boolean detached(String detached, PartName name, String to) throws IOException {
-    return detached(detached, name, to, history.missedBy(detached));
+    return detached(detached, name, to, missedBy(detached));
   }
 
   /** As {@link #detached(String, PartName, String)}, with the ALTERs that the part has missed. */
-  public boolean detached(String detached, PartName name, String to, List<Command> missed)
+  public boolean detached(String detached, PartName name, String to, List<Command> alters)
       throws IOException {
     String from = "detached/" + detached;
     try {
-      LoadedPart part = open(from, name, definition);
+      boolean copied = table.disks().syncOrCopy(definition, from, to);
+      List<Command> missed = alters;
+      if (table.directory().exists(from + "/" + FrozenFile.NAME)) {
+        if (!copied) {
+          SecondNames.ofDirectory(table.directory(), from, to);
+          table.directory().syncDirectory("");
+          copied = true;
+        }
+        FrozenFile.remove(table.directory().within(to), table.allocator());
+        Optional<FrozenPart> foreign = foreign(detached);
+        if (foreign.isPresent()) {
+          missed =
+              Stream.concat(
+                      fromAnotherTable(foreign.get(), to, name).stream(),
+                      history.missedBy(detached).stream())
+                  .toList();
+        }
+      }
+      LoadedPart part = open(copied ? to : from, name, definition);
       List<Command> commands = commands(part, missed);
 
       if (!allowsLoss) {
         requireValuesKept(part, commands);
       }
       commands.addAll(dropRowIds(part.columns().keySet()));
-      boolean copied = table.disks().syncOrCopy(definition, from, to);
       if (!commands.isEmpty() && copied) {
         replace(to, name, commands, definition);
       } else if (!commands.isEmpty()) {
@@ -113,11 +138,110 @@ public final class PartAdaptation {
     }
   }
 
+  /** The name that the part in a directory of {@code detached/} is numbered from. */
+  public PartName detachedName(String detached) throws IOException {
+    PartName name = PartitionCommands.detachedPart(table, detached);
+    return foreign(detached)
+        .map(
+            part -> PartitionCommands.copiedName(table.definition(part.create()), name, definition))
+        .orElse(name);
+  }
+
+  /** The ALTERs that a directory of {@code detached/} has missed, as far as they are recorded. */
+  private List<Command> missedBy(String detached) throws IOException {
+    Optional<FrozenPart> frozen = frozen(detached);
+    List<Command> missed = new ArrayList<>(frozen.map(FrozenPart::pending).orElse(List.of()));
+    Optional<List<Command>> later = frozen.flatMap(part -> since(part, detached));
+    missed.addAll(later.isPresent() ? later.get() : history.missedBy(detached));
+    return missed;
+  }
+
+  private Optional<FrozenPart> frozen(String detached) throws IOException {
+    if (!frozen.containsKey(detached)) {
+      frozen.put(detached, FrozenPart.read(table.directory().within("detached/" + detached)));
+    }
+    return frozen.get(detached);
+  }
+
+  /** A part with another name may have been attached by a program that kept its file. */
+  private Optional<List<Command>> since(FrozenPart part, String detached) {
+    return history
+        .since(part, table.create())
+        .filter(any -> part.name().equals(PartitionCommands.detachedPart(table, detached).text()));
+  }
+
+  /** A frozen part whose way to the present definition is not recorded. */
+  private Optional<FrozenPart> foreign(String detached) throws IOException {
+    return frozen(detached).filter(part -> since(part, detached).isEmpty());
+  }
+
+  /**
+   * Brings a frozen part to the definition of its own table, in its temporary directory. Returns
+   * the commands for what this table defines otherwise.
+   */
+  private List<Command> fromAnotherTable(FrozenPart frozen, String directory, PartName name)
+      throws IOException {
+    // This table's settings say whether files are synced.
+    TableDefinition source = table.definition(frozen.create());
+    TableDefinition original = withoutOtherTtl(source.with(definition.settings()), definition);
+    if (!forced) {
+      requireSameKeys(source);
+      requireSameGranules(frozen.create().name(), source, directory, name);
+    }
+    if (!frozen.pending().isEmpty()) {
+      replace(directory, name, frozen.pending(), original);
+    }
+    Set<String> shared =
+        definition.storedColumns().stream().map(ColumnDefinition::name).collect(Collectors.toSet());
+    List<Command> defaults =
+        keepingDefaults(source, definition, table.directory(), directory).stream()
+            .filter(one -> shared.contains(((Alter.MaterializeElement) one).name()))
+            .toList();
+    if (!defaults.isEmpty()) {
+      replace(directory, name, defaults, original);
+    }
+    return redefining(frozen.create(), source);
+  }
+
+  /** Either sorting key may be the longer one, if the part lacks the further columns of ours. */
+  private void requireSameKeys(TableDefinition source) {
+    List<String> own = sorting(definition);
+    List<String> theirs = sorting(source);
+    int common = Math.min(own.size(), theirs.size());
+    Set<String> further = new HashSet<>();
+    definition.sortingKey().stream().skip(common).forEach(element -> element.collectNames(further));
+    String different =
+        !own.subList(0, common).equals(theirs.subList(0, common))
+                || further.stream().anyMatch(column -> source.column(column).isPresent())
+            ? "sorting key"
+            : definition.primaryKeySize() > 0
+                    && definition.primaryKeySize() != source.primaryKeySize()
+                ? "primary key"
+                : PartitionCommands.texts(definition.partitionKey())
+                        .equals(PartitionCommands.texts(source.partitionKey()))
+                    ? ""
+                    : "partition key";
+    if (!different.isEmpty()) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS,
+          "it was frozen in a table with another %s, so queries would miss rows; attach it to a table that is defined like that one and use INSERT SELECT, or set %s = 1",
+          different,
+          ChangeKeys.COPPICE_ALLOW_ROW_LOSS);
+    }
+  }
+
+  private static List<String> sorting(TableDefinition table) {
+    return IntStream.range(0, table.sortingKey().size())
+        .mapToObj(
+            i -> table.sortingKey().get(i).text() + (table.descending().get(i) ? " DESC" : ""))
+        .toList();
+  }
+
   /**
    * Adapts a part of another table, in its directory in this one. Its TTL times are computed again.
    */
   public void copied(TableState source, String directory, PartName name) throws IOException {
-    requireSameGranules(source, directory, name);
+    requireSameGranules(source.name(), source.definition(), directory, name);
     List<Command> defaults =
         keepingDefaults(source.definition(), definition, table.directory(), directory);
     if (!defaults.isEmpty()) {
@@ -149,19 +273,19 @@ public final class PartAdaptation {
   }
 
   /** Marks without row counts are read by the index_granularity of the table that has the part. */
-  private void requireSameGranules(TableState source, String directory, PartName name)
-      throws IOException {
-    long written = source.definition().settings().indexGranularity();
+  private void requireSameGranules(
+      TableName from, TableDefinition source, String directory, PartName name) throws IOException {
+    long written = source.settings().indexGranularity();
     long read = definition.settings().indexGranularity();
     if (written == read) {
       return;
     }
-    LoadedPart part = open(directory, name, source.definition());
+    LoadedPart part = open(directory, name, source);
     if (!part.markFormat().rows() && part.rowCount() > Math.min(written, read)) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
           "table %s has a part with fixed granules of %d rows, and table %s has index_granularity = %d; use INSERT SELECT",
-          source.name().text(),
+          from.text(),
           written,
           table.name().text(),
           read);
@@ -177,14 +301,19 @@ public final class PartAdaptation {
   public void redefined(
       CreateTable source, TableDefinition original, String directory, PartName name)
       throws IOException {
+    List<Command> commands = redefining(source, original);
+    if (!commands.isEmpty()) {
+      replace(directory, name, commands, definition);
+    }
+  }
+
+  private List<Command> redefining(CreateTable source, TableDefinition original) {
     List<Command> commands = new ArrayList<>(unfit(source, original, table.create(), definition));
     if (!definition.ttl().isEmpty()
         && !DetachedHistory.ttlRules(source).equals(DetachedHistory.ttlRules(table.create()))) {
       commands.add(new Alter.MaterializeTtl(Optional.empty()));
     }
-    if (!commands.isEmpty()) {
-      replace(directory, name, commands, definition);
-    }
+    return commands;
   }
 
   /**
@@ -316,7 +445,7 @@ public final class PartAdaptation {
   boolean lacksAny(String detached, List<String> columns) throws IOException {
     String part = "detached/" + detached;
     return table.directory().exists(part + "/" + ColumnsFile.NAME)
-        && !AddedChecks.known(columnNames(table.directory(), part), history.missedBy(detached))
+        && !AddedChecks.known(columnNames(table.directory(), part), missedBy(detached))
             .containsAll(columns);
   }
 

@@ -15,6 +15,7 @@ import io.coppice.engine.runtime.Cleanup;
 import io.coppice.engine.runtime.IoAction;
 import io.coppice.engine.store.PartFreezer;
 import io.coppice.engine.store.PartitionIds;
+import io.coppice.engine.store.Patches;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.ChangeKeys;
@@ -36,6 +37,7 @@ import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.MergingKind;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.write.EmptyPart;
+import io.coppice.parts.write.FrozenFile;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -46,6 +48,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
@@ -151,7 +155,7 @@ public final class PartitionCommands {
     /** A part of {@code detached/} comes back, as the table's definition is now. */
     void attachDetached(TableState table, PartAdaptation adaptation, String detached)
         throws IOException {
-      PartName old = detachedPart(table, detached);
+      PartName old = adaptation.detachedName(detached);
       String adapted = table.temporary();
       temporary.add(new Directory(table, adapted));
       if (!adaptation.detached(detached, old, adapted)) {
@@ -520,7 +524,7 @@ public final class PartitionCommands {
     } else if (command instanceof Alter.FreezePartition freeze) {
       table.completeSnapshot().close(); // refused during a restore
       table.publisher().awaitAnnounced();
-      table.exclusively(() -> freeze(table, freeze, settings));
+      freeze(table, freeze, settings);
     } else if (command instanceof Alter.UnfreezePartition unfreeze) {
       Predicate<PartName> meant =
           unfreeze.partition().map(p -> meant(table, p)).orElse(name -> true);
@@ -531,25 +535,66 @@ public final class PartitionCommands {
     return true;
   }
 
-  /** A replica freezes the parts that its readers see, which have whole transactions. */
   private void freeze(TableState table, Alter.FreezePartition freeze, Map<String, Literal> settings)
       throws IOException {
+    Predicate<PartName> meant = freeze.partition().map(p -> meant(table, p)).orElse(any -> true);
     if (table.present().history().isEmpty()) {
-      freeze(table, chosen(table, freeze.partition()), freeze);
+      table.exclusively(() -> freeze(table, withRows(table, meant), freeze, Moment.of(table)));
       return;
     }
-    try (HeldTable held = table.publisher().hold(true)) {
-      if (!ChangeKeys.COPPICE_ALLOW_PARTIAL_TRANSACTIONS.in(settings)) {
-        held.requireComplete();
-      }
-      Predicate<PartName> meant = freeze.partition().map(p -> meant(table, p)).orElse(any -> true);
-      freeze(table, withRows(held.storedParts(), meant), freeze);
+    // A replica freezes the parts that its readers see, which have whole transactions.
+    AtomicReference<Moment> moment = new AtomicReference<>();
+    AtomicBoolean done = new AtomicBoolean();
+    while (!done.get()) {
+      table.hooks().betweenAlters(() -> moment.set(Moment.of(table)));
+      table.exclusively(
+          () -> {
+            try (HeldTable held = table.publisher().hold(true)) {
+              if (!ChangeKeys.COPPICE_ALLOW_PARTIAL_TRANSACTIONS.in(settings)) {
+                held.requireComplete();
+              }
+              done.set(table.present().history().equals(moment.get().schema().history()));
+              if (done.get()) {
+                freeze(table, withRows(held.storedParts(), meant), freeze, moment.get());
+              }
+            }
+          });
     }
   }
 
-  private void freeze(TableState table, List<Part> parts, Alter.FreezePartition freeze)
+  private static boolean isNeeded(PartName patch, List<PartName> parts) {
+    return parts.stream().anyMatch(part -> !part.patch() && Patches.pending(patch, part));
+  }
+
+  /** A table's definition, and the position of its history at that definition. */
+  private record Moment(TableState.Present schema, String position) {
+    static Moment of(TableState table) throws IOException {
+      return new Moment(table.present(), DetachedHistory.freezing(table));
+    }
+  }
+
+  private void freeze(
+      TableState table, List<Part> chosen, Alter.FreezePartition freeze, Moment moment)
       throws IOException {
-    freezing.freeze(table.uuid(), parts, part -> origin(table, part), freeze.name(), this::rename);
+    // A plain table has written its patches into their parts, and deletes them later.
+    List<PartName> names = chosen.stream().map(Part::name).toList();
+    List<Part> parts =
+        chosen.stream()
+            .filter(part -> !part.name().patch() || isNeeded(part.name(), names))
+            .toList();
+    TableState.Present schema = moment.schema();
+    PartFreezer.Finishing recording =
+        (part, copy) -> {
+          // A FREEZE writes nothing to a bucket.
+          if (!part.name().patch() && table.disks().of(part).disk().objects().isEmpty()) {
+            FrozenPart record =
+                FrozenPart.of(
+                    part.name(), moment.position(), schema.changes(part), schema.entry().create());
+            FrozenFile.add(copy, record.text(), table.allocator());
+          }
+        };
+    freezing.freeze(
+        table.uuid(), parts, part -> origin(table, part), freeze.name(), recording, this::rename);
     parts.forEach(Part::noteFrozen);
   }
 
@@ -703,6 +748,10 @@ public final class PartitionCommands {
     Map<String, Map<String, String>> byOrigin = new LinkedHashMap<>();
     for (String directory : detached(table, partition, false)) {
       String origin = origins.of(directory);
+      if (origin.isEmpty()
+          && table.directory().exists("detached/" + directory + "/" + FrozenFile.NAME)) {
+        origin = FrozenFile.NAME;
+      }
       String name = detachedPart(table, directory).text();
       if (named || !origin.isEmpty() || directory.equals(name)) {
         byOrigin.computeIfAbsent(origin, any -> new LinkedHashMap<>()).putIfAbsent(name, directory);
@@ -713,14 +762,16 @@ public final class PartitionCommands {
         .values()
         .forEach(parts -> uncovered(parts.keySet()).forEach(name -> found.add(parts.get(name))));
     found.sort(Comparator.comparing(directory -> detachedPart(table, directory)));
-    Set<String> partitions =
-        found.stream().map(one -> detachedPart(table, one).partition()).collect(Collectors.toSet());
+    List<PartName> names = found.stream().map(one -> detachedPart(table, one)).toList();
     for (String directory : detached(table, new PartitionId.All(), false)) {
       PartName part = detachedPart(table, directory);
       if (part.patch()
           && directory.equals(part.text())
-          && (found.contains(directory)
-              || part.patchedPartition().filter(partitions::contains).isPresent())) {
+          && (isNeeded(part, names)
+              || (found.contains(directory)
+                  && names.stream()
+                      .noneMatch(
+                          one -> part.patchedPartition().equals(Optional.of(one.partition())))))) {
         throw EngineException.of(
             ErrorCode.SUPPORT_IS_DISABLED,
             "nothing was attached: the patch part detached/%s holds a lightweight UPDATE that"
@@ -729,6 +780,7 @@ public final class PartitionCommands {
             directory);
       }
     }
+    found.removeIf(directory -> detachedPart(table, directory).patch());
     return found;
   }
 
@@ -766,8 +818,10 @@ public final class PartitionCommands {
    * folded, which does not hold for an engine that folds by other rules.
    */
   public static PartName copiedName(TableState from, PartName old, TableState to) {
-    TableDefinition a = from.definition();
-    TableDefinition b = to.definition();
+    return copiedName(from.definition(), old, to.definition());
+  }
+
+  static PartName copiedName(TableDefinition a, PartName old, TableDefinition b) {
     return b.kind() == MergingKind.PLAIN
             || (a.kind() == b.kind()
                 && texts(a.engineArguments()).equals(texts(b.engineArguments())))
@@ -1091,7 +1145,7 @@ public final class PartitionCommands {
     return types;
   }
 
-  private static List<String> texts(List<Expression> expressions) {
+  static List<String> texts(List<Expression> expressions) {
     return expressions.stream().map(Expression::text).toList();
   }
 }

@@ -1,5 +1,6 @@
 package io.coppice.engine.table;
 
+import io.coppice.engine.runtime.IoAction;
 import io.coppice.engine.store.RestoreList;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.table.TableDefinition;
@@ -20,6 +21,11 @@ public interface ReplicaHooks {
   /** The definition to write parts with, so that all replicas can read them. */
   default TableDefinition forWriting(TableDefinition definition) {
     return definition;
+  }
+
+  /** Runs an action while the replica follows no ALTER. */
+  default void betweenAlters(IoAction action) throws IOException {
+    action.run();
   }
 
   /** Whether an unfinished SYSTEM RESTORE REPLICA has taken rows out. */
