@@ -81,7 +81,7 @@ ALTER TABLE t ADD INDEX i soundex(k) TYPE minmax;
 ALTER TABLE t ADD INDEX i a TYPE bloom_filter;
 ALTER TABLE t ADD CONSTRAINT c CHECK soundex(k) != '';
 ALTER TABLE t MODIFY TTL day WHERE soundex(k) = '';
-ALTER TABLE t MODIFY TTL day GROUP BY k SET e = [length(soundex(max(k)))];
+ALTER TABLE t MODIFY TTL day GROUP BY k SET e = [length(soundex(max(k)))] SETTINGS allow_suspicious_ttl_expressions = 1;
 INSERT INTO t VALUES ('a', '2024-01-01', [NULL], [1]);
 SELECT count() FROM t;
 -- expect:

@@ -573,7 +573,7 @@ SELECT a FROM w ORDER BY k;
 -- 3
 
 -- case ttl-set-reads-an-alias: in a merge and in a mutation, also over a column that no part has
-CREATE TABLE c (k Int8, d Date, a Int64, e Int64 ALIAS a + 1) ENGINE = MergeTree ORDER BY k TTL d + 1 GROUP BY k SET a = sum(e);
+CREATE TABLE c (k Int8, d Date, a Int64, e Int64 ALIAS a + 1) ENGINE = MergeTree ORDER BY k TTL d + 1 GROUP BY k SET a = sum(e) SETTINGS allow_suspicious_ttl_expressions = 1;
 CREATE TABLE w AS c SETTINGS min_bytes_for_wide_part = 0;
 INSERT INTO c VALUES (1, '2100-01-01', 1), (1, '2100-01-01', 2);
 INSERT INTO w VALUES (1, '2100-01-01', 1), (1, '2100-01-01', 2);
@@ -581,7 +581,7 @@ ALTER TABLE c UPDATE d = '2001-01-01' WHERE 1 SETTINGS mutations_sync = 1;
 ALTER TABLE w UPDATE d = '2001-01-01' WHERE 1 SETTINGS mutations_sync = 1;
 SELECT a FROM c;
 SELECT a FROM w;
-CREATE TABLE t (k Int8, d Date, a Int64, e Int64 ALIAS a + 1) ENGINE = MergeTree ORDER BY k TTL d + 1 GROUP BY k SET a = sum(e);
+CREATE TABLE t (k Int8, d Date, a Int64, e Int64 ALIAS a + 1) ENGINE = MergeTree ORDER BY k TTL d + 1 GROUP BY k SET a = sum(e) SETTINGS allow_suspicious_ttl_expressions = 1;
 SYSTEM STOP MERGES t;
 INSERT INTO t VALUES (1, '2001-01-01', 1), (1, '2001-01-01', 2);
 ALTER TABLE t ADD COLUMN b Int64, MODIFY COLUMN e Int64 ALIAS b + 1;

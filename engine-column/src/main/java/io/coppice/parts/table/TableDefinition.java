@@ -212,7 +212,7 @@ public record TableDefinition(
     TableSettings settings = TableSettings.of(settingTexts, profile);
     List<ColumnDefinition> columns = new ArrayList<>();
     for (Column column : create.columns()) {
-      addColumn(table, column, columns);
+      addColumn(table, column, create, columns);
     }
     List<CreateTable.Index> indexes = storedIndexes(table, create.indexes(), columns);
     indexes.addAll(implicitIndexes(columns, indexes, settingTexts));
@@ -375,8 +375,13 @@ public record TableDefinition(
     return expressions.stream().map(Expression::text).collect(Collectors.joining(", "));
   }
 
-  private static void addColumn(String table, Column column, List<ColumnDefinition> to) {
-    Optional<Expression> expression = column.defaults().flatMap(Column.Default::expression);
+  private static void addColumn(
+      String table, Column column, CreateTable create, List<ColumnDefinition> to) {
+    Optional<Expression> expression =
+        column
+            .defaults()
+            .flatMap(Column.Default::expression)
+            .map(value -> InnerAliases.expanded(value, create.columns()));
     DataType type =
         column
             .type()

@@ -1,5 +1,6 @@
 package io.coppice.distributed.ddl;
 
+import io.coppice.base.check.Internal;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Literal;
@@ -451,7 +452,9 @@ public final class DdlStatements {
     return numbered;
   }
 
-  private static boolean carriesRows(Alter.Command command) {
+  /** Whether a command brings, takes or copies the rows of parts. */
+  @Internal
+  public static boolean carriesRows(Alter.Command command) {
     return command instanceof Alter.AttachPartition
         || command instanceof Alter.ReplacePartition
         || command instanceof Alter.DetachPartition

@@ -58,7 +58,7 @@ public final class ChangeKeys {
           "allow_suspicious_ttl_expressions",
           false,
           "Allows a TTL rule that moves parts to an unknown disk or volume. Such a rule moves"
-              + " nothing. Also allows a GROUP BY that computes a column of a key.");
+              + " nothing. Also allows a GROUP BY that computes a column of a key, or whose values would change with each merge.");
   public static final SettingKey<Boolean> DATABASE_ATOMIC_WAIT_FOR_DROP_AND_DETACH_SYNCHRONOUSLY =
       KEYS.flag(
               "database_atomic_wait_for_drop_and_detach_synchronously",
@@ -140,7 +140,7 @@ public final class ChangeKeys {
               "coppice_allow_row_loss",
               false,
               "A replica or a spool is dropped at once, even if it has the last copy of rows. ATTACH takes a copy whose rows may be back. A partition is"
-                  + " copied from a replica that lacks some of its rows. POPULATE and CREATE OR REPLACE from other servers ignore running inserts. TRUNCATE and ALTER ignore the asynchronous inserts of other replicas. Beside ClickHouse or an earlier release, a large drop deletes deduplication ids before its commit.")
+                  + " copied from a replica that lacks some of its rows. POPULATE and CREATE OR REPLACE from other servers ignore running inserts. The subquery of a mutation ignores earlier changes that are unfinished. TRUNCATE and ALTER ignore the asynchronous inserts of other replicas. Beside ClickHouse or an earlier release, a large drop deletes deduplication ids before its commit.")
           .with(SettingKey.Trait.OWN);
 
   public static final SettingKey<Boolean> COPPICE_ALLOW_VALUE_LOSS =

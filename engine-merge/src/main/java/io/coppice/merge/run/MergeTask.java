@@ -69,18 +69,22 @@ public final class MergeTask implements AutoCloseable {
   private static final long LANE_BYTES = 256L << 20;
 
   private final List<LoadedPart> parts;
-  private final TableDefinition table;
   private final TableDefinition given;
-  private final MergeScope scope;
   private final MergeOptions options;
   private final Disk disk;
   private final String name;
   private final String directory;
   private final Surroundings surroundings;
   private final BufferAllocator allocator;
-  private final TableKeys keys;
-  private final MergePlan plan;
-  private final MergedTextIndexes texts;
+
+  private final StoredTimesCheck storedTimes;
+
+  // The plan is made again if the stored times prove stale.
+  private MergeScope scope;
+  private TableDefinition table;
+  private TableKeys keys;
+  private MergePlan plan;
+  private MergedTextIndexes texts;
 
   private final List<MergeSource> sources = new ArrayList<>();
   private Optional<PartAppender> part = Optional.empty();
@@ -219,22 +223,26 @@ public final class MergeTask implements AutoCloseable {
       Surroundings surroundings,
       BufferAllocator allocator) {
     this.parts = List.copyOf(parts);
-    this.scope = MergeScope.of(this.parts, table, options, surroundings);
     this.given = table;
-    this.table = scope.written();
     this.options = options;
     this.disk = disk;
     this.name = name;
     this.directory = "tmp_merge_" + name;
     this.surroundings = surroundings;
     this.allocator = allocator;
+    plan(options);
+    this.storedTimes = new StoredTimesCheck(this.parts, scope, options, surroundings, allocator);
+  }
+
+  private void plan(MergeOptions wanted) {
+    scope = MergeScope.of(parts, given, wanted, surroundings);
+    table = scope.written();
     Map<String, DataType> schema = new LinkedHashMap<>();
     scope.read().storedColumns().forEach(c -> schema.put(c.name(), c.type()));
-    this.keys =
-        new TableKeys(scope.read(), ExpressionCompiler.of(schema).in(surroundings).forKeys());
-    this.plan = MergePlan.of(this.parts, scope, keys, options);
-    this.progress = new Progress(0, 0, 0, plan.vertical());
-    this.texts = new MergedTextIndexes(this.parts, scope, options, allocator);
+    keys = new TableKeys(scope.read(), ExpressionCompiler.of(schema).in(surroundings).forKeys());
+    plan = MergePlan.of(parts, scope, keys, wanted);
+    progress = new Progress(0, 0, 0, plan.vertical());
+    texts = new MergedTextIndexes(parts, scope, wanted, allocator);
   }
 
   /** How far it is. Any thread may ask. */
@@ -308,6 +316,14 @@ public final class MergeTask implements AutoCloseable {
   private void step() throws IOException {
     switch (state) {
       case NEW -> {
+        if (storedTimes.advance()) {
+          return;
+        }
+        if (storedTimes.isStale() && !scope.unknown()) {
+          storedTimes.close();
+          texts.close();
+          plan(options.withTtl(MergeOptions.Ttl.ANEW));
+        }
         if (!texts.verifySome()) {
           begin();
         }
@@ -676,6 +692,7 @@ public final class MergeTask implements AutoCloseable {
     distinct.ifPresent(all::add);
     expiring.ifPresent(all::add);
     all.add(texts);
+    all.add(storedTimes);
     part.ifPresent(all::add);
     all.addAll(sources);
     all.add(allocator);

@@ -4,6 +4,7 @@ import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.snapshot.CatalogVersion;
+import io.coppice.engine.table.AlterSteps;
 import io.coppice.engine.transaction.TransactionErrors;
 import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.Alter;
@@ -28,6 +29,7 @@ import io.coppice.query.insert.InsertData;
 import io.coppice.query.insert.InsertQuery;
 import io.coppice.query.insert.Inserts;
 import io.coppice.query.insert.OutputFiles;
+import io.coppice.query.resolve.EarlierChanges;
 import io.coppice.query.resolve.ImpliedClauses;
 import io.coppice.query.resolve.StatementResolver;
 import io.coppice.query.settings.Settings;
@@ -194,6 +196,28 @@ public record Execution(
     if (entersHere) {
       new Safeguards(context).checkNew(statement);
     }
+    return entersHere && statement instanceof Alter alter
+        ? runInTurn(alter, logged)
+        : dispatch(statement, logged);
+  }
+
+  /** Divides an ALTER before each subquery that must see what the commands ahead of it do. */
+  private StatementResult runInTurn(Alter alter, boolean logged) throws IOException {
+    List<Alter> pieces = EarlierChanges.divided(context, alter);
+    if (pieces.size() == 1) {
+      return dispatch(alter, logged);
+    }
+    AlterSteps steps = new AlterSteps(alter.table());
+    for (Alter piece : pieces) {
+      steps.add(
+          piece.commands(), () -> Closing.all(dispatch(piece, logged).rows().stream().toList()));
+    }
+    steps.run();
+    return StatementResult.DONE;
+  }
+
+  private StatementResult dispatch(Statement statement, boolean logged) throws IOException {
+    StatementDeclaration<?> declaration = StatementDeclarations.of(statement);
     if (declaration.effect().changes()) {
       context.snapshot().release();
     }
@@ -202,9 +226,10 @@ public record Execution(
           "statements that go through the log of a Replicated database");
     }
     if (logged) {
-      return StatementResult.of(databases.submit(statement));
+      return StatementResult.of(new DatabaseStatements(context).submit(statement));
     }
     if (declaration.effect().changes()) {
+      EarlierChanges.await(context, statement);
       if (new TemporaryStatements(context).intercept(statement)) {
         return StatementResult.DONE;
       }

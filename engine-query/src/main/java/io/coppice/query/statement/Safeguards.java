@@ -29,17 +29,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Refuses a change that a setting forbids, or whose clauses would have no effect. */
 final class Safeguards {
 
   /** The functions that choose one of a group's values, or round it. */
-  private static final Pattern CHOOSES =
-      Pattern.compile(
-          "(?i)min|max|any(Last)?|argM(in|ax)|(first|last)_value|toStartOf.*|toMonday|toDate.*|date_?trunc");
-
   private final Context context;
 
   Safeguards(Context context) {
@@ -171,29 +166,10 @@ final class Safeguards {
     return policy;
   }
 
-  /** Refuses a GROUP BY that computes new values for a key, because their rows cannot move. */
   private void checkRollUps(List<CreateTable.TtlElement> rules, Set<String> keys) {
-    for (CreateTable.TtlElement rule : rules) {
-      if (rule.action() instanceof CreateTable.TtlAction.GroupBy group
-          && !ChangeKeys.ALLOW_SUSPICIOUS_TTL_EXPRESSIONS.in(context.settings())) {
-        for (CreateTable.Assignment set : group.assignments()) {
-          if (keys.contains(set.column()) && !chooses(set.expression(), set.column())) {
-            throw EngineException.of(
-                ErrorCode.BAD_TTL_EXPRESSION,
-                "TTL GROUP BY computes new values for the key column %s. With %s = 1, only the groups that stay in their partition and order are aggregated",
-                set.column(),
-                ChangeKeys.ALLOW_SUSPICIOUS_TTL_EXPRESSIONS);
-          }
-        }
-      }
+    if (!ChangeKeys.ALLOW_SUSPICIOUS_TTL_EXPRESSIONS.in(context.settings())) {
+      rules.forEach(rule -> RollUpRules.check(rule, keys));
     }
-  }
-
-  private static boolean chooses(Expression value, String column) {
-    return value.bare() instanceof Expression.FunctionCall call
-        ? CHOOSES.matcher(call.name()).matches()
-            && call.arguments().stream().anyMatch(one -> chooses(one, column))
-        : value.bare() instanceof Expression.Identifier name && name.name().equals(column);
   }
 
   /**

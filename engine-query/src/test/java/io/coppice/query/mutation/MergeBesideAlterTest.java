@@ -424,7 +424,10 @@ class MergeBesideAlterTest {
             "CREATE TABLE t (k Int32, d Date, v Int64) ORDER BY k",
             "INSERT INTO t VALUES (1, '2030-01-02', 1), (1, '2030-01-02', 1)",
             "ALTER TABLE t ADD COLUMN x Int64",
-            "ALTER TABLE t MODIFY TTL d GROUP BY k SET " + assignment + LATER)) {
+            "ALTER TABLE t MODIFY TTL d GROUP BY k SET "
+                + assignment
+                + LATER
+                + ", allow_suspicious_ttl_expressions = 1")) {
       assertThat(world.sql(MERGE, "SELECT v + x FROM t")).isEqualTo(expected);
     }
   }
@@ -453,7 +456,8 @@ class MergeBesideAlterTest {
     try (TieredWorld world =
         fiveDaysAfter(
             "CREATE TABLE t (k Int32, d Date, x Int64) ORDER BY k TTL d GROUP BY k SET x = count(), "
-                + rule,
+                + rule
+                + " SETTINGS allow_suspicious_ttl_expressions = 1",
             "INSERT INTO t VALUES (1, '2030-01-02', 7), (1, '2030-01-02', 7)")) {
       runBoundedWork(world);
       assertThat(world.sql(VALUES)).isEqualTo("[2]");
@@ -548,7 +552,7 @@ class MergeBesideAlterTest {
   void timesBefore1970ExpireOnce(String rule, int onlyParts, String values) throws IOException {
     try (TieredWorld world =
         fiveDaysAfter(
-            "CREATE TABLE t (k Int8, d Date32, x Int64) ORDER BY k TTL %s SETTINGS ttl_only_drop_parts = %s"
+            "CREATE TABLE t (k Int8, d Date32, x Int64) ORDER BY k TTL %s SETTINGS ttl_only_drop_parts = %s, allow_suspicious_ttl_expressions = 1"
                 .formatted(rule, onlyParts),
             "INSERT INTO t VALUES (1, '1960-01-01', 1), (1, '1961-01-01', 2)")) {
       workDaily(world, 3);

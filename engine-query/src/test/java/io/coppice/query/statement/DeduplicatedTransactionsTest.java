@@ -796,7 +796,7 @@ class DeduplicatedTransactionsTest {
   @ValueSource(
       strings = {
         "(k Int32, v Int32 TTL d, d Date) ORDER BY k",
-        "(k Int32, v Int32, d Date) ORDER BY k TTL d GROUP BY k SET v = max(v) * 100"
+        "(k Int32, v Int32, d Date) ORDER BY k TTL d GROUP BY k SET v = max(v) * 100 SETTINGS allow_suspicious_ttl_expressions = 1"
       })
   void aCommitBringsNoValuesBackThatATtlHasHiddenFromAMutation(String table) throws IOException {
     run("CREATE TABLE s " + table, "INSERT INTO s VALUES (1, 1, '2001-01-01')");

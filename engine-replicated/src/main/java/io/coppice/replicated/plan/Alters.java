@@ -1,5 +1,6 @@
 package io.coppice.replicated.plan;
 
+import io.coppice.base.check.Internal;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.error.IoFailures;
@@ -35,6 +36,7 @@ import io.coppice.replicated.znode.TableSchema;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -127,17 +129,25 @@ public final class Alters {
               tenure.log().pull();
               return tenure.log().unfinished();
             });
-    unfinished.forEach(
-        (name, mutation) -> {
-          if (which.test(mutation) && !replica.stopped().contains(Activity.MERGES)) {
-            tenures.await(
-                replica.progress(),
-                limit,
-                tenure ->
-                    !tenure.log().unfinished().containsKey(name)
-                        || failure(tenure, mutation).isPresent());
-          }
-        });
+    finish(
+        unfinished.keySet().stream().filter(name -> which.test(unfinished.get(name))).toList(),
+        limit);
+  }
+
+  /** The same for mutations that this replica knows, by their names. */
+  @Internal
+  public void finish(Collection<String> names, Duration limit) {
+    for (String name : names) {
+      if (!replica.stopped().contains(Activity.MERGES)) {
+        tenures.await(
+            replica.progress(),
+            limit,
+            tenure -> {
+              MutationEntry mutation = tenure.log().unfinished().get(name);
+              return mutation == null || failure(tenure, mutation).isPresent();
+            });
+      }
+    }
   }
 
   /** Makes the local definition what the table's znodes say now. */
@@ -366,7 +376,7 @@ public final class Alters {
           altered && classic
               ? OptionalLong.of(tenure.require(Read.data(paths.columns())).modifiedZxid())
               : OptionalLong.empty();
-      tenure.log().pull();
+      tenure.log().pullAfterCommit();
       followCommitted(tenure);
       return Optional.of(
           new Begun(
@@ -385,12 +395,15 @@ public final class Alters {
     }
   }
 
-  /** The ALTER is committed, so the disk's error is not the statement's: the replica retries. */
+  /**
+   * The ALTER is committed, so a disk error or a stopped log does not fail it: the replica retries.
+   */
   private void followCommitted(Tenure tenure) {
     try {
       followers.apply(tenure).follow();
     } catch (EngineException e) {
-      if (e.code().kind() == ErrorCode.Kind.COORDINATION || IoFailures.cause(e).isEmpty()) {
+      if (e.code().kind() == ErrorCode.Kind.COORDINATION
+          || (IoFailures.cause(e).isEmpty() && e.code() != ErrorCode.ABORTED)) {
         throw e;
       }
       replica.log(
@@ -497,7 +510,7 @@ public final class Alters {
             return false;
           }
           tenure.multi(List.of(Op.delete(path))); // refused if another was faster
-          tenure.log().pull();
+          tenure.log().pullAfterCommit();
           return true;
         });
   }

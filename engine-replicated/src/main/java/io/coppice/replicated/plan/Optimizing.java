@@ -1,8 +1,13 @@
 package io.coppice.replicated.plan;
 
+import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.Op;
+import io.coppice.coordination.Read;
+import io.coppice.coordination.SequentialName;
 import io.coppice.merge.select.MergeDecision;
 import io.coppice.parts.name.PartName;
+import io.coppice.parts.set.Part;
+import io.coppice.replicated.log.MutationEntry;
 import io.coppice.replicated.queue.Activity;
 import io.coppice.replicated.queue.MutationList;
 import io.coppice.replicated.queue.VirtualParts;
@@ -13,7 +18,9 @@ import io.coppice.replicated.replica.Znodes;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
@@ -66,24 +73,89 @@ public record Optimizing(
         boolean calm =
             one.isPresent()
                 && replica.stopped().stream().allMatch(Activity.CLEANUP::equals)
+                && (attempt == 0 || awaitCommits(tenures, one.get(), awaited))
                 && tenures.await(replica.progress(), awaited.limit(), awaiting(one.get()));
         boolean patient = calm && attempt < MAX_WAITS;
-        decided = tenures.during(tenure -> attempt(tenure, one, patient, entries, reasons));
+        decided =
+            tenures.during(
+                tenure ->
+                    attempt(
+                        tenure,
+                        one,
+                        patient,
+                        awaited.who() != Awaited.Who.NOBODY,
+                        entries,
+                        reasons));
       }
     }
     new Waiting(tenures, awaited).forEntries(entries);
     return reasons.stream().findFirst();
   }
 
+  /** Whether a block number is in use among the parts of a partition. */
+  private static boolean isCommittingBetween(ReplicaMergePredicate predicate, String partition) {
+    long last =
+        predicate.parts().stream().mapToLong(part -> part.name().minBlock()).max().orElse(0);
+    return predicate.inUse().get(partition).lower(last) != null;
+  }
+
+  /** Waits until the block numbers that are in use among the parts are committed or given up. */
+  private static boolean awaitCommits(Tenures tenures, String partition, Awaited awaited) {
+    Replica replica = tenures.replica();
+    long last =
+        replica.parts().activeIn(partition).stream()
+            .mapToLong(part -> part.name().minBlock())
+            .max()
+            .orElse(0);
+    Read numbers = Read.children(replica.paths().blockNumbers(partition));
+    return tenures.await(
+        replica.news(),
+        awaited.limit(),
+        tenure ->
+            Znodes.names(tenure.session().read(List.of(tenure.watched(numbers))).get(0)).stream()
+                .noneMatch(name -> SequentialName.number(name) < last));
+  }
+
+  /** Whether nothing is left to wait for before a partition is merged. */
   private static Predicate<Tenure> awaiting(String partition) {
-    return tenure ->
-        tenure.queue().openIn(partition).isEmpty()
-            && tenure.log().unfinished().values().stream()
-                .filter(
-                    mutation ->
-                        tenure.replica().parts().activeIn(partition).stream()
-                            .anyMatch(part -> MutationList.awaits(mutation, part.name())))
-                .noneMatch(tenure.replica().local()::precedesMerges);
+    return tenure -> {
+      Map<String, MutationEntry> obstacles = obstacles(tenure, partition);
+      return obstacles.isEmpty()
+          ? tenure.queue().openIn(partition).isEmpty()
+          : obstacles.values().stream().anyMatch(one -> Alters.failure(tenure, one).isPresent());
+    };
+  }
+
+  /** The mutations that keep the parts of a partition from being merged, by their names. */
+  private static Map<String, MutationEntry> obstacles(Tenure tenure, String partition) {
+    List<Part> parts = tenure.replica().parts().activeIn(partition);
+    Map<String, MutationEntry> obstacles = new TreeMap<>(tenure.log().unfinished());
+    obstacles
+        .values()
+        .removeIf(
+            mutation -> {
+              long behind =
+                  parts.stream().filter(part -> MutationList.awaits(mutation, part.name())).count();
+              return behind == 0
+                  || (behind == parts.size() && !tenure.replica().local().precedesMerges(mutation));
+            });
+    return obstacles;
+  }
+
+  /** Fails if a mutation is the reason why a partition is not merged. */
+  private static void refuseUnmutated(Tenure tenure, String partition) {
+    List<Part> parts = tenure.replica().parts().activeIn(partition);
+    for (Map.Entry<String, MutationEntry> one : tenure.log().unfinished().entrySet()) {
+      if (parts.stream().anyMatch(part -> MutationList.awaits(one.getValue(), part.name()))) {
+        throw tenure
+            .replica()
+            .error(
+                ErrorCode.UNFINISHED,
+                "partition %s can't be merged before mutation %s has finished; see system.mutations",
+                partition,
+                one.getKey());
+      }
+    }
   }
 
   private MergeDecision choose(Tenure tenure, Optional<String> one, ReplicaMergePredicate predicate)
@@ -104,6 +176,7 @@ public record Optimizing(
       Tenure tenure,
       Optional<String> one,
       boolean patient,
+      boolean waits,
       List<Waiting.Logged> entries,
       List<String> reasons)
       throws IOException {
@@ -128,9 +201,11 @@ public record Optimizing(
     if (decision instanceof MergeDecision.Nothing nothing) {
       if (patient
           && (!awaiting(one.orElseThrow()).test(tenure)
+              || (waits && isCommittingBetween(predicate, one.get()))
               || !predicate.parts().equals(ReplicaMergePredicate.active(tenure, partitions)))) {
         return false;
       }
+      one.filter(any -> waits).ifPresent(id -> refuseUnmutated(tenure, id));
       reasons.add(nothing.reason());
     }
     if (decision.merge().isEmpty()) {
@@ -144,7 +219,7 @@ public record Optimizing(
                 MergePlanner.action(decision.merge().get(), deduplicate, deduplicateBy, cleanup)));
     if (entry.isPresent()) {
       entries.add(entry.get());
-      tenure.log().pull();
+      tenure.log().pullAfterCommit();
     }
     return entry.isPresent();
   }

@@ -602,11 +602,14 @@ public final class Partitions {
       }
       dropped.ifPresent(range -> sharing.addAll(SharedParts.removal(tenure, range, false)));
       ops.addAll(ops.size() - 1, sharing); // the log entry stays the last
+      tenure.log().requirePulling();
       if (!(tenure.multiMarked(ops) instanceof Committed committed)) {
         return Optional.empty();
       }
       try {
-        tenure.log().pull(); // its entry keeps others out of the range when the claim has ended
+        tenure
+            .log()
+            .pullAfterCommit(); // its entry keeps others out of the range when the claim has ended
         if (dropped.isPresent()) {
           new Detaching(tenure).ahead(dropped.get()); // a DETACH PART may have come between
         }

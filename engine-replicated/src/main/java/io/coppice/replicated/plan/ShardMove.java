@@ -464,7 +464,7 @@ public final class ShardMove {
   /** Reads the log. The offer's number or fence is gone, so it cannot be committed any more. */
   private boolean decide(Tenure tenure) {
     tenure.session().sync();
-    tenure.log().pull();
+    tenure.log().pullAfterCommit();
     if (outcome == Outcome.IN_DOUBT) {
       PartName part = copies.get(0).like();
       boolean dropped =

@@ -5,7 +5,6 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.Op;
 import io.coppice.coordination.Read;
 import io.coppice.coordination.Znode;
-import io.coppice.language.statement.Alter;
 import io.coppice.replicated.log.MutationEntry;
 import java.time.Duration;
 import java.util.List;
@@ -103,8 +102,6 @@ public final class ConversionGate {
     return tenure.log().mutations().entries().values().stream()
         .filter(mutation -> mutation.alterVersion() > own.version())
         .flatMap(mutation -> mutation.parsedCommands().orElse(List.of()).stream())
-        .anyMatch(
-            command ->
-                command instanceof Alter.ModifyColumn || MutationEntry.computesColumn(command));
+        .anyMatch(command -> SchemaHistory.keeps(command) || MutationEntry.computesColumn(command));
   }
 }

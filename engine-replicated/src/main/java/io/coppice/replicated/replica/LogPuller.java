@@ -270,10 +270,22 @@ public final class LogPuller {
    * @throws EngineException ABORTED while pulling is stopped
    */
   public int pull() {
+    requirePulling();
+    return pullAfterCommit();
+  }
+
+  /** Throws ABORTED while pulling is stopped. */
+  public void requirePulling() {
     if (started && replica.stopped().contains(Activity.PULLING_REPLICATION_LOG)) {
       throw replica.error(
           ErrorCode.ABORTED, "the log is not pulled; SYSTEM START PULLING REPLICATION LOG");
     }
+  }
+
+  /**
+   * As {@link #pull}, but also while pulling is stopped: a statement that has committed succeeds.
+   */
+  public int pullAfterCommit() {
     try {
       int version = turn.take(this::pullAlone);
       failure = Optional.empty();

@@ -1,11 +1,31 @@
 package io.coppice.simulation.model;
 
+import java.io.IOException;
+import java.net.URISyntaxException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestFactory;
 
 /** The scripts with which the model test has found faults that are fixed. */
 @Tag("simulation")
 class FixedFaultsTest {
+  @TestFactory
+  Stream<DynamicTest> storedScriptsPass() throws IOException, URISyntaxException {
+    try (Stream<Path> files =
+        Files.list(Path.of(FixedFaultsTest.class.getResource("fixed-faults").toURI()))) {
+      return files.sorted().toList().stream()
+          .map(
+              file ->
+                  DynamicTest.dynamicTest(
+                      file.getFileName().toString(),
+                      () -> Search.requirePasses(Files.readString(file))));
+    }
+  }
+
   /** The mutation failed for ever, because it did not know the ALIAS. */
   @Test
   void theDefaultOfAnExpiredValueReadsAnAlias() {

@@ -39,26 +39,12 @@ enum KnownFault {
           at.line.has("ALTER UPDATE|UPDATE|CLEAR COLUMN|MATERIALIZE COLUMN|MODIFY an ALIAS")
               && at.tables().anyMatch(Situation::materializesUnstoredDefault)),
 
-  /** A merge clears expired values before a pending mutation has read them. */
-  MUTATION_AFTER_A_LATER_EXPIRY(at -> at.line.calls().stream().anyMatch(at::readsExpiringColumn)),
-
-  /** A merge that has begun before an ALIAS changes stores the defaults of the earlier ALIAS. */
-  MERGE_UNDER_AN_EARLIER_ALIAS(at -> at.line.has("MODIFY an ALIAS") && at.run.machines.hasTasks()),
-
   /** The id of deleted rows drops the equal partition or block of a different insert. */
   ID_OF_DELETED_ROWS(
       at ->
           (at.replicated() || at.line.has("INSERT in blocks"))
               && at.earlier(".*").anyMatch(past -> at.sharesRowsWith(past.line()))
               && (at.earlier("ALTER DELETE|DELETE FROM").findAny().isPresent() || at.expires())),
-
-  /** A replica that pulls no log refuses a copy or an ALTER after it has committed it. */
-  REFUSAL_AFTER_THE_COMMIT(
-      at ->
-          at.line.has("STOP PULLING.*")
-              ? !at.run.isAlone()
-              : at.line.has("ATTACH FROM|REPLACE PARTITION|MOVE TO TABLE")
-                  && at.run.machines.stopped.contains("PULLING REPLICATION LOG")),
 
   /** A token that returns with rows for another partition stores only those. */
   HALF_STORED_TOKEN(
@@ -107,18 +93,6 @@ enum KnownFault {
                   : at.line.has("copy frozen parts|FETCH PARTITION")
                       && at.earlier("copy frozen parts|FETCH PARTITION").findAny().isPresent())),
 
-  /** A replica that has missed DROP COLUMN and ADD COLUMN stores values in the dropped one. */
-  INSERT_INTO_A_DROPPED_COLUMN(
-      at ->
-          !at.line.get("rows").isEmpty()
-              && at.replicated()
-              && !at.isCurrent()
-              && at.earlier("DROP COLUMN|RENAME COLUMN")
-                  .flatMap(past -> past.line().calls().stream())
-                  .anyMatch(
-                      drop ->
-                          Inserts.columns(at.line.calls().get(0)).contains(drop.get("column")))),
-
   /** A target has other ids for a view that needs whole blocks, so it misses the retry. */
   RETRY_AFTER_MODIFY_QUERY(
       at ->
@@ -130,37 +104,15 @@ enum KnownFault {
                           past.line().get("rows").equals(at.line.get("rows"))
                               || at.sharesRowsWith(past.line()))),
 
-  /** OPTIMIZE FINAL succeeds without merging parts that await different mutations. */
-  OPTIMIZE_BESIDE_A_MUTATION(
+  /**
+   * A replica removes its TTL, changes rows and sets the new TTL in steps, which a crash can cut.
+   */
+  TTL_LOST_BETWEEN_STEPS(
       at ->
-          at.line.has("OPTIMIZE (FINAL|PARTITION)")
-              && !at.line.text().contains("_sync = 0")
-              && at.run.pendingLines().stream()
-                  .anyMatch(
-                      past ->
-                          past.calls().stream()
-                                  .anyMatch(
-                                      call ->
-                                          call.action().is(Action.Trait.COMBINES)
-                                              && !call.action().is(Action.Trait.COMMITS_ALONE))
-                              || past.has("UPDATE|DELETE FROM"))),
-
-  /** A merge trusts the times that a part has stored for an earlier TTL. */
-  TIMES_OF_AN_EARLIER_TTL(
-      at ->
-          at.line.has("OPTIMIZE (FINAL|PARTITION)")
-              && at.earlier("MODIFY.* TTL")
-                  .anyMatch(
-                      past -> past.line().text().contains("materialize_ttl_after_modify = 0"))),
-
-  /** An ALTER runs its commands on parts, on the definition and on rows in an order of its own. */
-  COMMANDS_OUT_OF_ORDER(
-      at ->
-          at.line.calls().size() > 1
+          at.replicated()
+              && at.line.has("MODIFY.* TTL")
               && at.line.calls().stream()
-                  .anyMatch(call -> SchemaActions.ALL.contains(call.action()))
-              && !at.line.calls().stream()
-                  .allMatch(call -> SchemaActions.ALL.contains(call.action()))),
+                  .anyMatch(call -> !SchemaActions.ALL.contains(call.action()))),
 
   /** DROP TABLE takes the last replica that is not marked as lost, and no other can start again. */
   DROP_OF_THE_LAST_CURRENT_REPLICA(at -> at.line.has("replace the replica") && at.hasLostReplica()),
@@ -180,12 +132,7 @@ enum KnownFault {
   QUEUED_ROWS_OF_A_LOST_SESSION(
       at ->
           (at.line.has(InsertActions.QUEUED) && at.isSinceRest("lost request"))
-              || (at.line.has("lost request") && at.hasPending(InsertActions.QUEUED))),
-
-  /** The subquery of a mutation sees neither pending mutations nor rows that await a fetch. */
-  EARLY_SUBQUERY(
-      at ->
-          at.line.text().contains("IN (SELECT") && (!at.isCurrent() || at.line.calls().size() > 1));
+              || (at.line.has("lost request") && at.hasPending(InsertActions.QUEUED)));
 
   static final Set<KnownFault> ALL = EnumSet.allOf(KnownFault.class);
 
@@ -204,10 +151,6 @@ enum KnownFault {
   private record Situation(ModelRun run, Line line) {
     boolean replicated() {
       return run.machines.kind.replicated();
-    }
-
-    boolean isCurrent() {
-      return run.isCurrent(run.machines.find(line.machine()).orElseThrow());
     }
 
     Stream<ModelTable> tables() {
@@ -246,14 +189,6 @@ enum KnownFault {
       String rows = insert.get("rows");
       return !rows.isEmpty()
           && earlier(".*").filter(past -> past.line().get("rows").equals(rows)).count() > 1;
-    }
-
-    boolean readsExpiringColumn(Line.Call call) {
-      List<String> words =
-          List.of((RowActions.where(call) + " " + call.get("value")).split("\\W+"));
-      return tables()
-          .flatMap(table -> table.schema.fields().values().stream())
-          .anyMatch(field -> field.ttl().isPresent() && words.contains(field.name()));
     }
 
     static boolean materializesUnstoredDefault(ModelTable table) {

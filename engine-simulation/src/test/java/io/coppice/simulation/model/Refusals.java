@@ -63,7 +63,7 @@ final class Refusals {
               "The view would get rows twice. Ids by rows would allow it."),
           lasting("^(NOT_FOUND_COLUMN_IN_BLOCK|NO_SUCH_COLUMN_IN_TABLE) ", "The column is gone."),
           lasting(
-              "is renamed (and modified|again) in one statement|would run before the command ahead of it",
+              "is renamed (and modified|again) in one statement",
               "The commands of an ALTER do not yet run in order."),
           lasting(
               "^UNKNOWN_IDENTIFIER .*unknown column",

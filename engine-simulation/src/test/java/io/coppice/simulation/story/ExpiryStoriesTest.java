@@ -329,7 +329,11 @@ class ExpiryStoriesTest extends TwoReplicas {
     a.sql("ALTER TABLE t ADD COLUMN z Int8");
     world.everywhere("SYSTEM STOP MERGES t");
     for (String command : commands.split("; ", -1)) {
-      a.sql("ALTER TABLE t " + command + PENDING + ", alter_sync = 0");
+      a.sql(
+          "ALTER TABLE t "
+              + command
+              + PENDING
+              + ", alter_sync = 0, allow_suspicious_ttl_expressions = 1");
     }
     a.sql(EXTEND + "1" + PENDING);
     seconds(200);
@@ -356,7 +360,8 @@ class ExpiryStoriesTest extends TwoReplicas {
   void rowsThatANewRollUpHasLeftAreRolledUpLater(String command) {
     fill();
     world.everywhere("SYSTEM STOP MERGES t");
-    a.sql("ALTER TABLE t MODIFY TTL d GROUP BY x SET v = sum(v) + 5 SETTINGS alter_sync = 0");
+    a.sql(
+        "ALTER TABLE t MODIFY TTL d GROUP BY x SET v = sum(v) + 5 SETTINGS alter_sync = 0, allow_suspicious_ttl_expressions = 1");
     a.sql("ALTER TABLE t " + command + PENDING);
     seconds(200);
     world.everywhere("SYSTEM START MERGES t");
@@ -370,7 +375,10 @@ class ExpiryStoriesTest extends TwoReplicas {
   @ValueSource(strings = {"d GROUP BY x", "d + 100 GROUP BY x"})
   void rowsThatAreNotYetDueAreRolledUpByANewRule(String rule) {
     fill();
-    a.sql("ALTER TABLE t MODIFY TTL " + rule + " SET v = sum(v) + 5");
+    a.sql(
+        "ALTER TABLE t MODIFY TTL "
+            + rule
+            + " SET v = sum(v) + 5 SETTINGS allow_suspicious_ttl_expressions = 1");
     world.settle();
     assertThat(b.sql("SELECT v FROM t ORDER BY x")).containsExactly("1", "2");
     seconds(900);
@@ -385,7 +393,8 @@ class ExpiryStoriesTest extends TwoReplicas {
   void rowsThatAnUpdateHasMadeDueAreRolledUpOnce(int delay) {
     create("merge_with_ttl_timeout = 100");
     a.sql("ALTER TABLE t ADD COLUMN d DateTime('UTC'), ADD COLUMN z Int8");
-    a.sql("ALTER TABLE t MODIFY TTL d GROUP BY x SET v = sum(v) + 5");
+    a.sql(
+        "ALTER TABLE t MODIFY TTL d GROUP BY x SET v = sum(v) + 5 SETTINGS allow_suspicious_ttl_expressions = 1");
     a.sql("INSERT INTO t VALUES (0, 1, 1, now() + 1000100, 0)");
     world.settle();
     world.everywhere("SYSTEM STOP MERGES t");

@@ -51,9 +51,7 @@ class OrderStoriesTest extends TwoReplicas {
     queue("UPDATE v = v + 1 WHERE 1");
     queue("MODIFY COLUMN v String");
     assertThat(atLast()).containsExactly("0\t1\t11", "1\t2\t45");
-    refused(ErrorCode.BAD_ARGUMENTS, () -> queue("DELETE WHERE v = '', CLEAR COLUMN v"));
-    queue("DELETE WHERE v = ''");
-    queue("CLEAR COLUMN v");
+    queue("DELETE WHERE v = '', CLEAR COLUMN v");
     assertThat(atLast()).containsExactly("0\t1\t", "1\t2\t");
   }
 

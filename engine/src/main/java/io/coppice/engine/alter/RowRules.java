@@ -247,19 +247,9 @@ public final class RowRules {
         .findFirst();
   }
 
-  /** The columns that the UPDATE and MATERIALIZE COLUMN among some commands write. */
+  /** The columns that some commands write. */
   public static Set<String> written(TableDefinition table, List<Command> commands) {
-    Set<String> names = new HashSet<>();
-    for (Command command : commands) {
-      if (command instanceof Alter.Update update) {
-        update.assignments().forEach(assignment -> names.add(assignment.column()));
-      } else if (command instanceof Alter.MaterializeElement element
-          && element.element() == Alter.Element.COLUMN) {
-        names.add(element.name());
-      }
-    }
-    TableDependencies.of(table).materializedFrom(names).forEach(column -> names.add(column.name()));
-    return names;
+    return new HashSet<>(Footprint.of(commands, table).writes());
   }
 
   /** Whether a command adds an array to a Nested, whose lengths earlier ones may change. */
@@ -437,7 +427,7 @@ public final class RowRules {
       return true;
     }
     if (!waits(command)) {
-      return takesName(before, command, rows) && after.get().column(changed(command)).isPresent();
+      return takesName(before, command, rows);
     }
     return affecting(before, List.of(command), rows).isPresent()
         || retypes(
@@ -472,7 +462,15 @@ public final class RowRules {
     if (command instanceof Alter.RemoveProperty remove) {
       return remove.column();
     }
-    return command instanceof Alter.ModifyColumn modify ? modify.column().name() : "";
+    return command instanceof Alter.ModifyColumn modify && mayChangeValues(modify.column())
+        ? modify.column().name()
+        : "";
+  }
+
+  private static boolean mayChangeValues(Column modified) {
+    return modified.type().isPresent()
+        || modified.defaults().isPresent()
+        || modified.ttl().isPresent();
   }
 
   /** Whether such a command waits for them; DROP and RENAME are refused, as in ClickHouse. */

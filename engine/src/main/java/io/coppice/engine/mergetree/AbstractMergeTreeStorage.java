@@ -16,6 +16,7 @@ import io.coppice.engine.Table;
 import io.coppice.engine.TableInsert;
 import io.coppice.engine.TableProtection;
 import io.coppice.engine.alter.Alteration;
+import io.coppice.engine.alter.Footprint;
 import io.coppice.engine.alter.MutationSettings;
 import io.coppice.engine.alter.PendingExpiry;
 import io.coppice.engine.alter.RowRules;
@@ -232,6 +233,15 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
 
   /** Waits for the rows that other replicas have, before a partition is copied from here. */
   public void awaitFetched(PartitionId partition, Map<String, Literal> settings) {}
+
+  /** Waits until this replica has the parts that all replicas have committed, and no others. */
+  public void awaitParts(Map<String, Literal> settings) {}
+
+  /** Waits for some unfinished mutations. Returns whether there were any. */
+  public boolean awaitMutations(Predicate<Footprint> which, Map<String, Literal> settings)
+      throws IOException {
+    return mutating.finishThose(which);
+  }
 
   /** Runs a MOVE PARTITION TO SHARD. */
   public void moveToShard(Alter.MovePartitionToShard move, Map<String, Literal> settings)
@@ -467,18 +477,32 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
         || command instanceof Alter.ClearElement;
   }
 
-  /** Divides a statement where a command would carry rows past an earlier mutation. */
+  /** Divides a statement where a command would otherwise run before one that is ahead of it. */
   private void run(Alter alter, ChangedRows changed) throws IOException {
     List<Alter.Command> all = alter.commands();
-    List<Alter.Command> rest = DdlStatements.afterMutation(all);
-    if (rest.isEmpty()) {
+    AlterOrder order = new AlterOrder(table, create(), all, alter.settings());
+    int count = order.firstCount();
+    if (count == all.size()) {
       runPartsFirst(alter, changed);
       return;
     }
+    List<Alter.Command> first = all.subList(0, count);
+    List<Alter.Command> rest = all.subList(count, all.size());
     new RowPlaces(table, rest, alter.settings()).checkBeforeRewriting();
-    List<Alter.Command> first = all.subList(0, all.size() - rest.size());
+    order.check();
+    Set<SettingKey<Long>> waits = new HashSet<>(DdlStatements.waitsBefore(rest));
+    if (order.overtakesRows(count)) {
+      if (merges.stopped()) {
+        throw EngineException.of(
+            ErrorCode.BAD_ARGUMENTS,
+            "table %s: %s must wait for the commands ahead of it, but merges are stopped; run SYSTEM START MERGES",
+            name().text(),
+            rest.get(0).text());
+      }
+      waits.add(ChangeKeys.MUTATIONS_SYNC);
+    }
     Map<String, Literal> settings = new LinkedHashMap<>(alter.settings());
-    DdlStatements.waitsBefore(rest).stream()
+    waits.stream()
         .filter(sync -> sync.in(alter.settings()) == 0)
         .flatMap(sync -> sync.names().stream())
         .forEach(name -> settings.put(name, Literal.IntegerLiteral.of(1)));
@@ -506,14 +530,6 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
       } else if (RowRules.serves(command)) {
         rows.add(command);
       } else {
-        if (!rows.isEmpty() && overtakes(command, rows, alter)) {
-          throw EngineException.of(
-              ErrorCode.BAD_ARGUMENTS,
-              "table %s: %s would run before the command ahead of it that needs the column; send"
-                  + " them as two statements",
-              name().text(),
-              command.text());
-        }
         definition.add(command);
         ttlFollows |=
             !rows.isEmpty()
@@ -543,18 +559,10 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
     steps.run();
   }
 
-  /** Whether a command about the definition changes what earlier ones of its statement mean. */
-  private boolean overtakes(Alter.Command command, List<Alter.Command> rows, Alter alter) {
-    return RowRules.overtakes(table.definition(), () -> definitionAfter(alter), command, rows);
-  }
-
   private TableDefinition definitionAfter(Alter alter) {
-    List<Alter.Command> definition =
-        alter.commands().stream()
-            .filter(one -> !PartitionCommands.serves(one) && !RowRules.serves(one))
-            .toList();
     return table.definition(
-        Alteration.of(create(), definition, table.profile(), alter.settings()).create());
+        new AlterOrder(table, create(), alter.commands(), alter.settings())
+            .after(alter.commands().size()));
   }
 
   /** Runs a command about parts. MOVE PARTITION counts as an insert into its target. */

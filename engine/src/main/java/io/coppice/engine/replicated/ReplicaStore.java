@@ -11,6 +11,8 @@ import io.coppice.base.time.TimeSource;
 import io.coppice.engine.Durability;
 import io.coppice.engine.MergeInfo;
 import io.coppice.engine.TableProtection;
+import io.coppice.engine.alter.Alteration;
+import io.coppice.engine.alter.Footprint;
 import io.coppice.engine.alter.PendingExpiry;
 import io.coppice.engine.alter.Recomputation;
 import io.coppice.engine.alter.RowRules;
@@ -32,6 +34,7 @@ import io.coppice.engine.table.TableState;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.setting.PartKeys;
+import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Alter.Command;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.PartitionId;
@@ -391,8 +394,20 @@ final class ReplicaStore implements LocalTable {
   @Override
   public boolean precedesMerges(MutationEntry mutation) {
     List<Command> commands = mutation.parsedCommands().orElse(List.of());
+    TableDefinition now = table.definition();
+    Footprint change = Footprint.of(commands, now);
     return RowPlaces.areIn(commands, table.present())
-        || PendingExpiry.isChangedBy(commands, table.definition());
+        || PendingExpiry.isChangedBy(commands, now)
+        || (change.affects(Footprint.ofDefaults(now, any -> false))
+            && parts().active().stream()
+                .filter(part -> MutationList.awaits(mutation, part.name()))
+                .anyMatch(part -> change.affects(defaultsOf(part, now))));
+  }
+
+  /** The defaults that a merge would store. An ALTER may have given a name to another column. */
+  private Footprint defaultsOf(Part part, TableDefinition now) {
+    boolean current = !outOfShape(part);
+    return Footprint.ofDefaults(now, name -> current && part.loaded().orElseThrow().holds(name));
   }
 
   @Override
@@ -702,6 +717,7 @@ final class ReplicaStore implements LocalTable {
               table.requireHistorySince(begun);
               check.run();
               required.checkInserted(table, begun, history());
+              requireSameColumns(begun);
               if (history().version() != begun.history().orElseThrow().version()
                   || !table.definition().columns().equals(begun.definition().columns())) {
                 new AlterPreflight(table)
@@ -710,6 +726,38 @@ final class ReplicaStore implements LocalTable {
               }
               return part;
             });
+  }
+
+  /** Whether an ALTER gives a column the name of one that it or an earlier ALTER has dropped. */
+  boolean reusesDroppedName(Alteration alteration) {
+    Set<String> dropped = droppedBy(history().since(0));
+    dropped.removeIf(name -> table.definition().column(name).isPresent());
+    dropped.addAll(droppedBy(alteration.mutation()));
+    return alteration.create().columns().stream().anyMatch(one -> dropped.contains(one.name()));
+  }
+
+  /** Refuses a part that has values under a name which belongs to another column by now. */
+  private void requireSameColumns(TableState.Present begun) {
+    for (String name : droppedBy(history().since(begun.history().orElseThrow().version()))) {
+      if (begun.definition().column(name).isPresent()
+          && table.definition().column(name).isPresent()) {
+        throw EngineException.of(
+            ErrorCode.ABORTED,
+            "table %s: column %s was replaced by another of that name, which the insert did not know; send it again",
+            table.name().text(),
+            name);
+      }
+    }
+  }
+
+  private static Set<String> droppedBy(List<Command> commands) {
+    Set<String> names = new HashSet<>();
+    for (Command command : commands) {
+      if (command instanceof Alter.DropElement drop && drop.element() == Alter.Element.COLUMN) {
+        names.add(drop.name());
+      }
+    }
+    return names;
   }
 
   /**

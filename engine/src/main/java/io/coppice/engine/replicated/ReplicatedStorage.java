@@ -16,6 +16,7 @@ import io.coppice.engine.Replication;
 import io.coppice.engine.ReplicationConfig;
 import io.coppice.engine.TableInsert;
 import io.coppice.engine.alter.Alteration;
+import io.coppice.engine.alter.Footprint;
 import io.coppice.engine.alter.MutationSettings;
 import io.coppice.engine.alter.PendingExpiry;
 import io.coppice.engine.alter.RowRules;
@@ -940,6 +941,7 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
         || ChangeKeys.COPPICE_ALLOW_VALUE_LOSS.in(settings)) {
       // An empty check still makes an insert or ATTACH that is under way look at the ALTER.
       return alteration.mutation().stream().anyMatch(MutationEntry::computesColumn)
+              || store.reusesDroppedName(alteration)
           ? Optional.of(() -> {})
           : Optional.empty();
     }
@@ -1243,6 +1245,38 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
               PartitionIds.meant(table.definition(), partition, table.allocator()),
               awaited(settings, ChangeKeys.ALTER_SYNC).limit());
     }
+  }
+
+  @Override
+  public void awaitParts(Map<String, Literal> settings) {
+    flushOtherReplicas(settings);
+    fetchForCheck(
+        awaited(settings, ChangeKeys.ALTER_SYNC).limit(),
+        ChangeKeys.COPPICE_ALLOW_ROW_LOSS + " = 1");
+  }
+
+  @Override
+  public boolean awaitMutations(Predicate<Footprint> which, Map<String, Literal> settings) {
+    Set<String> chosen = new TreeSet<>();
+    protocol
+        .tenures()
+        .during(tenure -> tenure.log().unfinished())
+        .forEach(
+            (name, mutation) -> {
+              if (which.test(
+                  Footprint.of(mutation.parsedCommands().orElse(List.of()), table.definition()))) {
+                chosen.add(name);
+              }
+            });
+    if (chosen.isEmpty()) {
+      return false;
+    }
+    protocol.alters().finish(chosen, awaited(settings, ChangeKeys.MUTATIONS_SYNC).limit());
+    chosen.retainAll(protocol.tenures().during(tenure -> tenure.log().unfinished()).keySet());
+    if (!chosen.isEmpty()) {
+      throw mutating.mustComeFirst(chosen.iterator().next());
+    }
+    return true;
   }
 
   @Override

@@ -10,9 +10,13 @@ import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSnapshot;
+import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.table.TableDependencies;
 import java.io.IOException;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** One merge, from the reservation of its source parts until its result is active. */
@@ -97,6 +101,25 @@ final class MergeRun implements BackgroundTask {
   /** Whether a merge that {@link #comparesRows} must have read a patch of its sources. */
   boolean needs(Part patch) {
     return deduplicates || CombinedRows.need(definition, patch);
+  }
+
+  /** Whether it has computed columns that its sources lack, and whose values differ by now. */
+  boolean storesOtherDefaultsThan(TableDefinition now) {
+    if (result.patch() || definition.columns().equals(now.columns())) {
+      return false;
+    }
+    Set<String> lacking =
+        definition.storedColumns().stream()
+            .map(ColumnDefinition::name)
+            .filter(name -> !loadedSources().stream().allMatch(part -> part.holds(name)))
+            .collect(Collectors.toSet());
+    return TableDependencies.of(definition).closure(lacking, any -> true).stream()
+        .anyMatch(
+            name ->
+                !definition
+                    .column(name)
+                    .flatMap(ColumnDefinition::expression)
+                    .equals(now.column(name).flatMap(ColumnDefinition::expression)));
   }
 
   /** Notes that it was given up for a lightweight update, and can begin again. */

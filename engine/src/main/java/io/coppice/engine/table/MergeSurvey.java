@@ -1,5 +1,7 @@
 package io.coppice.engine.table;
 
+import io.coppice.engine.alter.Footprint;
+import io.coppice.engine.store.Mutations.Mutation;
 import io.coppice.engine.store.Patches;
 import io.coppice.merge.select.CandidatePart;
 import io.coppice.merge.select.MergePredicate;
@@ -7,6 +9,7 @@ import io.coppice.merge.select.TablePredicate;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSet;
+import io.coppice.parts.table.TableDefinition;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -77,7 +80,7 @@ record MergeSurvey(
       }
       // One of level 0 without a mutation keeps no merge from closing its gap.
       List<PartName> others = set.uncoveredInactive(partition);
-      List<PartName> waiting = waiting(table, present, names);
+      List<PartName> waiting = waiting(table, present, settled);
       List<TableContents> snapshots = inBackground ? table.publisher().pinned() : List.of();
       predicates.put(
           partition,
@@ -116,16 +119,31 @@ record MergeSurvey(
 
   /** The parts that must be mutated before they are merged. */
   private static List<PartName> waiting(
-      TableState table, TableState.Present present, List<PartName> names) {
-    Set<PartName> awaited = awaitedByPlace(table, present, names);
+      TableState table, TableState.Present present, List<Part> parts) {
+    Set<PartName> awaited = awaitedByPlace(table, present, parts.stream().map(Part::name).toList());
     // What a merge writes is as the table is now: it may not be changed once more.
-    return names.stream()
+    return parts.stream()
         .filter(
             part ->
-                present.changes(part)
-                    || awaited.contains(part)
-                    || CombinedRows.awaitMutation(table, present, part))
+                present.changes(part.name())
+                    || awaited.contains(part.name())
+                    || CombinedRows.awaitMutation(table, present, part.name())
+                    || awaitsInputs(present, part))
+        .map(Part::name)
         .toList();
+  }
+
+  /** Whether a pending mutation changes the inputs of a default that a merge would store. */
+  private static boolean awaitsInputs(TableState.Present present, Part part) {
+    List<Mutation> pending = present.mutations().pending(part.name());
+    if (pending.isEmpty() || part.name().patch()) {
+      return false;
+    }
+    TableDefinition now = present.definition();
+    Footprint merge = Footprint.ofDefaults(now, part.loaded().orElseThrow()::holds);
+    return !merge.reads().isEmpty()
+        && pending.stream()
+            .anyMatch(one -> Footprint.of(one.commands().orElse(List.of()), now).affects(merge));
   }
 
   /** The parts in which a pending mutation reads virtual columns that a merge would change. */

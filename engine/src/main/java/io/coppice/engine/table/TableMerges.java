@@ -680,9 +680,9 @@ public final class TableMerges {
             table.name().text(),
             name);
       }
-      if (isOutdated(run.task().followedTtl())) {
+      if (isOutdated(run.task().followedTtl()) || run.storesOtherDefaultsThan(table.definition())) {
         run.noteOvertaken();
-        throw outdatedTtl(name);
+        throw outdated(name);
       }
       run.rowIds().requireCurrent(table, name);
       if (yields(run)) {
@@ -719,10 +719,10 @@ public final class TableMerges {
     return !followed.isEmpty() && !followed.equals(table.definition().ttl());
   }
 
-  EngineException outdatedTtl(PartName part) {
+  EngineException outdated(PartName part) {
     return EngineException.of(
         ErrorCode.ABORTED,
-        "table %s: part %s is given up, because the TTL that it followed has changed",
+        "table %s: part %s is given up, because a TTL or a default that it followed has changed",
         table.name().text(),
         part);
   }
@@ -846,6 +846,9 @@ public final class TableMerges {
         (chooser, now) ->
             chooser.wholePartition(now, partition, options.last(), options.skipMerged());
     Optional<String> reason = merge(options, mutating, () -> List.of(partition), whole);
+    if (reason.isPresent() && mutating.finishIn(partition)) {
+      reason = merge(options, mutating, () -> List.of(partition), whole);
+    }
     if (reason.isEmpty() || table.partSet().uncoveredInactive(partition).isEmpty()) {
       return reason;
     }

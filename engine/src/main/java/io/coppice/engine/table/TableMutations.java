@@ -12,6 +12,7 @@ import io.coppice.base.time.TimeSource;
 import io.coppice.engine.MergeInfo;
 import io.coppice.engine.MutationInfo;
 import io.coppice.engine.TableProtection;
+import io.coppice.engine.alter.Footprint;
 import io.coppice.engine.alter.RowRules;
 import io.coppice.engine.background.BackgroundPool;
 import io.coppice.engine.background.BackgroundTask;
@@ -23,6 +24,7 @@ import io.coppice.engine.store.Mutations.Mutation;
 import io.coppice.engine.store.Patches;
 import io.coppice.expression.compile.Effects;
 import io.coppice.language.expression.Expression;
+import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Alter.Command;
 import io.coppice.language.statement.Column;
@@ -44,6 +46,7 @@ import java.time.Duration;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -743,6 +746,53 @@ public final class TableMutations {
     return unfinished().stream().flatMap(one -> one.commands().orElse(List.of()).stream()).toList();
   }
 
+  /**
+   * Carries out the mutations that the parts of a partition await. Returns whether there were any.
+   */
+  boolean finishIn(String partition) throws IOException {
+    Optional<Mutation> last =
+        table.partSet().activeIn(partition).stream()
+            .flatMap(part -> mutations.due(part.name()).stream())
+            .max(Comparator.comparingLong(Mutation::number));
+    if (last.isPresent()) {
+      finish(last.get());
+    }
+    return last.isPresent();
+  }
+
+  /** Carries out some mutations. Returns whether there were any. */
+  public boolean finishThose(Predicate<Footprint> which) throws IOException {
+    List<Mutation> chosen =
+        unfinished().stream()
+            .filter(
+                one ->
+                    which.test(Footprint.of(one.commands().orElse(List.of()), table.definition())))
+            .toList();
+    for (Mutation mutation : chosen) {
+      if (merges.stopped()) {
+        throw mustComeFirst(mutation.file());
+      }
+      try {
+        finish(mutation);
+      } catch (EngineException e) {
+        if (e.code() != ErrorCode.UNFINISHED || mutations.has(List.of(mutation.number()))) {
+          throw e; // a killed one changes no more rows
+        }
+      }
+    }
+    return !chosen.isEmpty();
+  }
+
+  /** The error for a statement whose subquery would miss a mutation. */
+  public EngineException mustComeFirst(String mutation) {
+    return EngineException.of(
+        ErrorCode.BAD_ARGUMENTS,
+        "a subquery reads table %s, whose mutation %s is not finished; see system.mutations, or set %s = 1 to read the rows as they are",
+        table.name().text(),
+        mutation,
+        ChangeKeys.COPPICE_ALLOW_ROW_LOSS);
+  }
+
   /** Carries out all mutations. */
   public void finishAll() throws IOException {
     for (Mutation mutation : unfinished()) {
@@ -1134,7 +1184,7 @@ public final class TableMutations {
             run.source());
       }
       if (merges.isOutdated(run.ttl())) {
-        throw merges.outdatedTtl(run.result());
+        throw merges.outdated(run.result());
       }
       table.partSet().addUnchanged(written, run.result(), run.unchangedSources());
     } finally {

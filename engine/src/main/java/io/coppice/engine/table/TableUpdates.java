@@ -6,9 +6,9 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.TimeSource;
 import io.coppice.engine.Replication;
+import io.coppice.engine.alter.Footprint;
 import io.coppice.engine.alter.MutationSettings;
 import io.coppice.engine.alter.RowRules;
-import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Alter;
 import io.coppice.merge.mutate.MutationChain;
@@ -27,7 +27,6 @@ import io.coppice.parts.write.PatchParts;
 import io.coppice.parts.write.WrittenPart;
 import java.io.IOException;
 import java.time.ZoneOffset;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -213,7 +212,6 @@ public final class TableUpdates {
     if (commands.isEmpty()) {
       return false;
     }
-    TableDependencies dependencies = TableDependencies.of(now);
     Set<String> assigned = assigned(update);
     // The mutation would store an array that the Nested gets later with the old lengths.
     if (now.storedColumns().stream()
@@ -221,13 +219,7 @@ public final class TableUpdates {
         .anyMatch(column -> Encodings.nestedTable(column.name()).isPresent())) {
       return true;
     }
-    Set<String> changed = RowRules.written(now, commands);
-    List<Expression> read = new ArrayList<>(List.of(update.where()));
-    update.assignments().forEach(assignment -> read.add(assignment.expression()));
-    dependencies.materializedFrom(assigned).forEach(one -> one.expression().ifPresent(read::add));
-    // What a part does not hold is computed from other columns.
-    return !Collections.disjoint(
-        changed, dependencies.closure(dependencies.named(read), column -> true));
+    return Footprint.of(commands, now).affects(Footprint.of(List.of(update), now));
   }
 
   private static Set<String> assigned(Alter.Update update) {

@@ -17,6 +17,7 @@ import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.DataType.Element;
 import io.coppice.language.type.DataType.NestedType;
 import io.coppice.parts.expression.ExpressionCompiler;
+import io.coppice.parts.table.InnerAliases;
 import io.coppice.parts.table.MergingKind;
 import io.coppice.parts.table.TableSettings.Profile;
 import java.util.ArrayList;
@@ -251,7 +252,9 @@ public final class NewDefinitions {
       if (column.type().isPresent()) {
         types.put(column.name(), column.type().get());
       } else {
-        open.put(column.name(), expression(column, create.table()));
+        open.put(
+            column.name(),
+            InnerAliases.expanded(expression(column, create.table()), create.columns()));
       }
     }
     while (!open.isEmpty()) {

@@ -1,0 +1,147 @@
+package io.coppice.query.statement;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.language.expression.Expression.Identifier;
+import io.coppice.language.rewrite.ExpressionRewriter;
+import io.coppice.language.setting.ChangeKeys;
+import io.coppice.language.statement.CreateTable.Assignment;
+import io.coppice.language.statement.CreateTable.TtlAction;
+import io.coppice.language.statement.CreateTable.TtlElement;
+import io.coppice.parts.aggregate.AggregateFunctions;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Pattern;
+
+/**
+ * Checks the SET of a new TTL GROUP BY. No row records that it was rolled up, so a later merge
+ * aggregates it again, alone or with further rows. Stateless.
+ */
+final class RollUpRules {
+  /** Aggregate functions that give one of their values. */
+  private static final Pattern CHOOSING =
+      Pattern.compile("(?i)(min|max|any(Last)?|argM(in|ax)|(first|last)_value)(SimpleState)?");
+
+  /** Further aggregate functions that give the same for their results as for the values. */
+  private static final Pattern COMBINING =
+      Pattern.compile(
+          "(?i)(sum(WithOverflow|Kahan)?|groupBit(And|Or|Xor)|(sum|min|max)(Map|ForEach).*"
+              + "|group(Uniq)?ArrayArray)(SimpleState)?|.*MergeState");
+
+  private static final Pattern ROUNDING_TIME =
+      Pattern.compile("(?i)toStartOf.*|toMonday|toDate.*|date_?trunc");
+
+  /** Further functions that leave their own results as they are. */
+  private static final Pattern IDEMPOTENT =
+      Pattern.compile(
+          "(?i)_?CAST|to(U?Int|Float|Decimal)\\d+|toString|round|floor|ceil|trunc|greatest|least"
+              + "|ifNull|coalesce|assumeNotNull|arraySort|arrayDistinct");
+
+  private static final Pattern ADDING = Pattern.compile("(?i)plus|add[a-z]+|date_?add");
+
+  private RollUpRules() {}
+
+  /**
+   * Refuses a rule whose rows would have to move, or whose values depend on how often it runs.
+   *
+   * @param keys the columns of the table's keys
+   */
+  static void check(TtlElement rule, Set<String> keys) {
+    if (!(rule.action() instanceof TtlAction.GroupBy group)) {
+      return;
+    }
+    for (Assignment set : group.assignments()) {
+      if (keys.contains(set.column()) && !chooses(set.expression(), set.column())) {
+        throw EngineException.of(
+            ErrorCode.BAD_TTL_EXPRESSION,
+            "TTL GROUP BY computes new values for the key column %s. With %s = 1, only the groups that stay in their partition and order are aggregated",
+            set.column(),
+            ChangeKeys.ALLOW_SUSPICIOUS_TTL_EXPRESSIONS);
+      }
+    }
+    if (postponesExpiry(rule, group)) {
+      return;
+    }
+    for (Assignment set : group.assignments()) {
+      if (!isRepeatable(set.expression(), set.column(), group)) {
+        throw EngineException.of(
+            ErrorCode.BAD_TTL_EXPRESSION,
+            "TTL GROUP BY: %1$s = %2$s would change each time that a merge aggregates its own results. Aggregate the column itself, as in %1$s = sum(%1$s); to count rows, give it DEFAULT 1. %3$s = 1 keeps the rule",
+            set.column(),
+            set.expression().text(),
+            ChangeKeys.ALLOW_SUSPICIOUS_TTL_EXPRESSIONS);
+      }
+    }
+  }
+
+  private static boolean chooses(Expression value, String column) {
+    return value.bare() instanceof FunctionCall call
+        ? (is(CHOOSING, call) || is(ROUNDING_TIME, call))
+            && call.arguments().stream().anyMatch(one -> chooses(one, column))
+        : isColumn(value, column);
+  }
+
+  /** Whether SET gives the result a later time of expiry, so that the rule leaves it alone. */
+  private static boolean postponesExpiry(TtlElement rule, TtlAction.GroupBy group) {
+    List<Identifier> inputs = ExpressionRewriter.freeNames(rule.expression());
+    return group.assignments().stream()
+        .anyMatch(
+            set ->
+                inputs.contains(Identifier.of(set.column()))
+                    && set.expression().bare() instanceof FunctionCall call
+                    && is(ADDING, call));
+  }
+
+  private static boolean isRepeatable(Expression value, String column, TtlAction.GroupBy group) {
+    if (!ExpressionRewriter.any(
+        value, one -> one instanceof FunctionCall call && AggregateFunctions.known(call.name()))) {
+      return true; // a key, a constant or a program's own function
+    }
+    if (!(value.bare() instanceof FunctionCall call) || call.arguments().isEmpty()) {
+      return false;
+    }
+    if (is(ROUNDING_TIME, call) || is(IDEMPOTENT, call)) {
+      return call.arguments().stream().allMatch(one -> isRepeatable(one, column, group));
+    }
+    Expression first = call.arguments().get(0);
+    return is(CHOOSING, call)
+        ? keeps(first, column) || isUnchanged(first, call, group)
+        : is(COMBINING, call) && (isColumn(first, column) || isAssigned(first, call, group));
+  }
+
+  /** Whether an expression is a column, perhaps rounded. */
+  private static boolean keeps(Expression value, String column) {
+    return value.bare() instanceof FunctionCall call
+        ? (is(ROUNDING_TIME, call) || is(IDEMPOTENT, call))
+            && call.arguments().stream().anyMatch(one -> keeps(one, column))
+        : isColumn(value, column);
+  }
+
+  /** Whether an aggregate finds the same again in the result, though it reads other columns. */
+  private static boolean isUnchanged(Expression read, FunctionCall call, TtlAction.GroupBy group) {
+    return isAssigned(read, call, group)
+        || ExpressionRewriter.freeNames(read).stream()
+            .allMatch(
+                name ->
+                    group.keys().stream().anyMatch(key -> isColumn(key, name.name()))
+                        || (call.name().equalsIgnoreCase("any")
+                            && group.assignments().stream()
+                                .noneMatch(set -> set.column().equals(name.name()))));
+  }
+
+  /** Whether the column that an aggregate reads is given that aggregate too. */
+  private static boolean isAssigned(Expression read, FunctionCall call, TtlAction.GroupBy group) {
+    return group.assignments().stream()
+        .anyMatch(set -> isColumn(read, set.column()) && set.expression().bare().equals(call));
+  }
+
+  private static boolean isColumn(Expression value, String column) {
+    return value.bare() instanceof Identifier name && name.name().equals(column);
+  }
+
+  private static boolean is(Pattern names, FunctionCall call) {
+    return names.matcher(call.name()).matches();
+  }
+}
