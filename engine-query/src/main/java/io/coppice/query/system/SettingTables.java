@@ -128,10 +128,9 @@ final class SettingTables {
         .names()
         .forEach(
             name ->
-                asked
-                    .engine()
-                    .ambiguousTimes()
-                    .warning(catalog.require(name).entry())
+                catalog
+                    .find(name)
+                    .flatMap(table -> asked.engine().ambiguousTimes().warning(table.entry()))
                     .ifPresent(
                         text ->
                             rows.add(

@@ -8,6 +8,7 @@ import io.coppice.coordination.Coordinator;
 import io.coppice.coordination.MultiResult.Committed;
 import io.coppice.coordination.Op;
 import io.coppice.coordination.Read;
+import io.coppice.coordination.Znode;
 import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.name.PartName;
@@ -18,6 +19,7 @@ import io.coppice.replicated.insert.MovedParts;
 import io.coppice.replicated.insert.NewPart;
 import io.coppice.replicated.log.Action;
 import io.coppice.replicated.log.LogEntry;
+import io.coppice.replicated.log.MutationEntry;
 import io.coppice.replicated.queue.QueueEntry;
 import io.coppice.replicated.queue.ReplicationQueue;
 import io.coppice.replicated.queue.VirtualParts;
@@ -373,39 +375,80 @@ public final class Partitions {
 
   /**
    * REPLACE PARTITION FROM, or ATTACH PARTITION FROM, which leaves out parts that came this way
-   * before.
+   * before, unless a mutation has changed the partition since.
    */
   public void copy(
       String partition, TableName from, Copying copying, boolean replace, Awaited awaited) {
-    tenures
-        .once(
-            "copy partition " + partition,
-            "_" + partition,
-            tenure -> {
-              List<NewPart> parts = new ArrayList<>();
-              Set<String> ids = new HashSet<>();
-              List<Op> ops = new ArrayList<>(List.of(tenure.conversions().await(tenures)));
-              for (NewPart part :
-                  copying.of(new PartName(partition, 0, Long.MAX_VALUE, PartName.MAX_LEVEL))) {
-                String id =
-                    "blocks/" + partition + "_replace_from_" + part.header().totalChecksumHex();
-                if (replace || DroppedIds.readLive(tenure, List.of(id)).isEmpty()) {
-                  parts.add(
-                      replace || !ids.add(id)
-                          ? part
-                          : new NewPart(
-                              part.directory(),
-                              part.like(),
-                              part.compact(),
-                              part.header(),
-                              List.of(id),
-                              false));
-                }
-              }
-              return receive(tenure, partition, from, parts, replace, ops)
-                  .map(committed -> Waiting.Logged.last(ops, committed));
-            })
-        .ifPresent(new Waiting(tenures, awaited)::forEntry);
+    copyAll(List.of(partition), from, copying, replace, awaited);
+  }
+
+  /** Copies several partitions. It waits only after the last, so a timeout leaves none out. */
+  public void copyAll(
+      List<String> partitions, TableName from, Copying copying, boolean replace, Awaited awaited) {
+    List<Waiting.Logged> entries = new ArrayList<>();
+    partitions.forEach(
+        partition -> commitCopy(partition, from, copying, replace).ifPresent(entries::add));
+    new Waiting(tenures, awaited).forEntries(entries);
+  }
+
+  private Optional<Waiting.Logged> commitCopy(
+      String partition, TableName from, Copying copying, boolean replace) {
+    return tenures.once(
+        "copy partition " + partition,
+        "_" + partition,
+        tenure -> {
+          List<NewPart> parts = new ArrayList<>();
+          Set<String> ids = new HashSet<>();
+          List<Op> ops = new ArrayList<>(List.of(tenure.conversions().await(tenures)));
+          if (!replace) {
+            tenure.session().sync();
+            tenure.log().pull(); // and with it the mutations
+          }
+          for (NewPart part :
+              copying.of(new PartName(partition, 0, Long.MAX_VALUE, PartName.MAX_LEVEL))) {
+            Optional<String> unused = replace ? Optional.of("") : idOfCopy(tenure, part);
+            if (unused.isPresent()) {
+              String id = unused.get();
+              parts.add(
+                  replace || !ids.add(id)
+                      ? part
+                      : new NewPart(
+                          part.directory(),
+                          part.like(),
+                          part.compact(),
+                          part.header(),
+                          List.of(id),
+                          false));
+            }
+          }
+          return receive(tenure, partition, from, parts, replace, ops)
+              .map(committed -> Waiting.Logged.last(ops, committed));
+        });
+  }
+
+  /**
+   * The deduplication id for the copy of a part; empty if the statement repeats an earlier copy. An
+   * id from before a mutation of rows says nothing of the present rows, so a second one is used.
+   */
+  private static Optional<String> idOfCopy(Tenure tenure, NewPart part) {
+    String partition = part.like().partition();
+    String first = "blocks/" + partition + "_replace_from_" + part.header().totalChecksumHex();
+    long changed =
+        tenure.log().mutations().entries().values().stream()
+            .filter(MutationEntry::changesRows)
+            .mapToLong(mutation -> mutation.blockNumbers().getOrDefault(partition, 0L))
+            .max()
+            .orElse(0);
+    String second = first + "_" + changed;
+    Map<String, Znode> live = DroppedIds.readLive(tenure, List.of(first, second));
+    boolean repeated =
+        live.values().stream()
+            .anyMatch(
+                id ->
+                    PartName.tryParse(id.text())
+                        .filter(copy -> copy.maxBlock() < changed)
+                        .isEmpty());
+    return repeated ? Optional.empty() : Optional.of(live.isEmpty() ? first : second);
   }
 
   /** MOVE PARTITION TO TABLE: one transaction takes the rows out here and puts them in there. */

@@ -78,21 +78,6 @@ enum KnownFault {
                           at.token(past).equals(at.token(at.line))
                               && !past.get("blockRows").equals(at.line.get("blockRows")))),
 
-  /** A replicated table takes a second copy of equal parts for a retry. */
-  SECOND_COPY(
-      at ->
-          at.replicated()
-              && (at.line.has("ATTACH FROM")
-                  ? at.earlier("ATTACH FROM|REPLACE PARTITION|MOVE TO TABLE").findAny().isPresent()
-                      || at.line.calls().stream()
-                              .filter(
-                                  call ->
-                                      call.action().name.matches("ATTACH FROM|REPLACE PARTITION"))
-                              .count()
-                          > 1
-                  : at.line.has("copy frozen parts|FETCH PARTITION")
-                      && at.earlier("copy frozen parts|FETCH PARTITION").findAny().isPresent())),
-
   /** A target has other ids for a view that needs whole blocks, so it misses the retry. */
   RETRY_AFTER_MODIFY_QUERY(
       at ->

@@ -105,13 +105,23 @@ final class ModelTable {
 
   /** Adds copies of another table's rows, which keep their values. */
   void addFrom(ModelTable source, Predicate<Row> which, UnaryOperator<Row> placed) {
+    addFrom(source, which, placed, row -> false);
+  }
+
+  /** The same, where some rows may be left out. */
+  void addFrom(
+      ModelTable source, Predicate<Row> which, UnaryOperator<Row> placed, Predicate<Row> optional) {
     source.keys.forEach(
         (key, rows) -> {
           KeyRows copies =
               rows.map(
-                  row ->
-                      List.of(
-                          which.test(row) ? placed.apply(adopted(row, source.schema)) : Row.GONE));
+                  row -> {
+                    if (!which.test(row)) {
+                      return List.of(Row.GONE);
+                    }
+                    Row copy = placed.apply(adopted(row, source.schema));
+                    return optional.test(row) ? List.of(copy, Row.GONE) : List.of(copy);
+                  });
           keys.put(key, keys.getOrDefault(key, KeyRows.NONE).plus(copies));
         });
     source

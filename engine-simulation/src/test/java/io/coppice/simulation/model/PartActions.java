@@ -89,14 +89,14 @@ final class PartActions {
             .does(PartActions::fetched),
         command("ATTACH FROM", COPIES, 3, "ATTACH PARTITION {anyPartition} FROM {otherTable}")
             .that(COMBINES, COMMITS_ALONE)
-            .does(PartActions::copy),
+            .does(change -> copy(change, change.table().replicated())),
         command("REPLACE PARTITION", COPIES, 6, "REPLACE PARTITION {partition} FROM {otherTable}")
             .that(COMBINES, COMMITS_ALONE)
             .that(TRANSACTIONAL)
             .does(
                 change -> {
                   change.drop(change.table());
-                  copy(change);
+                  copy(change, false);
                 }),
         command("MOVE TO TABLE", COPIES, 3, "MOVE PARTITION {partition} TO TABLE {otherTable}")
             .that(COMBINES, COMMITS_ALONE)
@@ -226,6 +226,14 @@ final class PartActions {
                   || (table.replicated() && !change.step().current() && change.either()))) {
             return;
           }
+          // The other replicas delete their equal copies, also those that a user has put there.
+          Set<Long> serials = rows.stream().map(Row::serial).collect(Collectors.toSet());
+          table.move(
+              row ->
+                  row.place().contains(" on ")
+                      && !row.place().endsWith(machine)
+                      && serials.contains(row.serial()),
+              row -> List.of(row, Row.GONE));
           boolean all = change.acknowledged() || !partByPart;
           table.move(
               row -> placeAndPartition(row).equals(place),
@@ -259,9 +267,19 @@ final class PartActions {
 
   // Copies
 
-  private static void copy(Change change) {
+  /** A replicated table may take the second copy of a row for a retry, while it has the first. */
+  private static void copy(Change change, boolean deduplicates) {
     ModelTable source = change.source().table(change.get("otherTable"));
-    change.table().addFrom(source, change.reach(), row -> row.withSnapshots(change.scope()));
+    ModelTable table = change.table();
+    Set<Long> present =
+        table.schema.fold() != Fold.NONE || table.schema.expires()
+            ? Set.copyOf(table.additions.keySet())
+            : table.rows().filter(Row::active).map(Row::serial).collect(Collectors.toSet());
+    table.addFrom(
+        source,
+        change.reach(),
+        row -> row.withSnapshots(change.scope()),
+        row -> deduplicates && present.contains(row.serial()));
     if (change.call().partition().isEmpty() && !source.positions.isEmpty()) {
       Inserts.openPosition(change.table());
     }

@@ -280,6 +280,33 @@ class DetachedCopiesTest extends TwoReplicas {
   }
 
   @Test
+  void aReplicaThatLackedPartsAttachesNone() {
+    createWith(1);
+    b.sql("SYSTEM STOP FETCHES t");
+    insert(a, 2);
+    a.sql("OPTIMIZE TABLE t FINAL");
+    b.sql(DETACH);
+    b.sql("SYSTEM START FETCHES t");
+    assertThat(refused(ErrorCode.NO_SUCH_DATA_PART, () -> b.sql(ATTACH)))
+        .contains("nothing was attached", "on replica a");
+    a.sql(ATTACH);
+    b.sql(ATTACH);
+    endsWith(1, 2);
+  }
+
+  @Test
+  void aCopyIsARetryOnlyUntilAMutation() {
+    create();
+    world.everywhere(table("s"));
+    a.sql("INSERT INTO s VALUES (0, 1, 1)");
+    for (int round = 0; round < 3; round++) {
+      world.everywhere("ALTER TABLE t ATTACH PARTITION 0 FROM s");
+      endsWith(1);
+      b.sql("ALTER TABLE t DELETE WHERE 1");
+    }
+  }
+
+  @Test
   void anEntryThatRunsAgainTakesNoEqualPart() {
     createWith(1, 1);
     a.sql(DETACH);

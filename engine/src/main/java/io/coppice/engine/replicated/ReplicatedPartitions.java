@@ -487,17 +487,16 @@ public final class ReplicatedPartitions {
       throws IOException {
     boolean forced = ChangeKeys.COPPICE_ALLOW_ROW_LOSS.in(settings);
 
-    for (String partition :
+    List<String> partitions =
         PartitionCommands.source(from, table, command).stream()
             .map(part -> part.name().partition())
             .distinct()
-            .toList()) {
-      try (Copies copies = new Copies(from, settings)) {
-        protocol
-            .partitions()
-            .withForced(forced)
-            .copy(partition, from.name(), copies, command.replace(), awaited);
-      }
+            .toList();
+    try (Copies copies = new Copies(from, settings)) {
+      protocol
+          .partitions()
+          .withForced(forced)
+          .copyAll(partitions, from.name(), copies, command.replace(), awaited);
     }
   }
 
