@@ -217,6 +217,11 @@ public final class StandardStatements {
         });
   }
 
+  /** Warns of an ALTER, in either dialect, after which the session sees other times. */
+  public static void warnOfMovedTimes(Context context, Statement statement) {
+    new StatementWarnings(context).ofMovedTimes(statement);
+  }
+
   /** The statement in ClickHouse's dialect. */
   public static Statement bound(Context context, Statement statement, boolean logged) {
     changed(statement).ifPresent(table -> requireAtomic(context, table));

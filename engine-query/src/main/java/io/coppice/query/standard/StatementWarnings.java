@@ -2,11 +2,13 @@ package io.coppice.query.standard;
 
 import io.coppice.engine.table.UniqueKey;
 import io.coppice.engine.view.TableVersion;
+import io.coppice.expression.compile.PinnedSettings;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.parse.QueryTables;
 import io.coppice.language.rewrite.NameScope;
 import io.coppice.language.rewrite.QueryRewriter;
 import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.Column;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.OnCluster;
 import io.coppice.language.statement.Query;
@@ -14,10 +16,12 @@ import io.coppice.language.statement.Select;
 import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.statement.TruncateTable;
+import io.coppice.language.type.DataType;
 import io.coppice.query.clause.AggregatePlan;
 import io.coppice.query.context.Context;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -37,6 +41,39 @@ record StatementWarnings(Context context) {
     } else {
       changed(statement).distinct().forEach(this::ofViews);
     }
+  }
+
+  /** Parts are converted without a session, so UTC stands for a zone that no type names. */
+  void ofMovedTimes(Statement statement) {
+    if (statement instanceof OnCluster on) {
+      ofMovedTimes(on.statement());
+    } else if (statement instanceof Alter alter
+        && !PinnedSettings.isUtc(context.surroundings().zone())) {
+      for (Alter.Command command : alter.commands()) {
+        if (command instanceof Alter.ModifyColumn modify && moves(alter.table(), modify.column())) {
+          warn(
+              "table",
+              alter.table(),
+              "column %s is converted between times without a zone and instants in UTC, so this session sees other times. To convert in another zone, name it in the type of the instants"
+                  .formatted(modify.column().name()));
+        }
+      }
+    }
+  }
+
+  private boolean moves(TableName table, Column changed) {
+    Predicate<DataType> ofSession = type -> type.isInstant() && type.zone().isEmpty();
+    Predicate<DataType> local = DataType::isWithoutZone;
+    return changed.type().isPresent()
+        && context.find(table).stream()
+            .flatMap(found -> found.create().columns().stream())
+            .filter(column -> column.name().equals(changed.name()))
+            .flatMap(column -> column.type().stream())
+            .anyMatch(
+                old ->
+                    old.contains(local) && changed.type().get().contains(ofSession)
+                        ? !old.contains(ofSession)
+                        : old.contains(ofSession) && changed.type().get().contains(local));
   }
 
   private void warn(String kind, TableName name, String sentence) {

@@ -195,6 +195,7 @@ public record Execution(
     }
     if (entersHere) {
       new Safeguards(context).checkNew(statement);
+      StandardStatements.warnOfMovedTimes(context, statement);
     }
     return entersHere && statement instanceof Alter alter
         ? runInTurn(alter, logged)

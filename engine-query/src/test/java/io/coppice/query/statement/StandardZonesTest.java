@@ -72,6 +72,28 @@ class StandardZonesTest {
     return session.query(Long.class, "SELECT count(*) FROM " + rows).get(0);
   }
 
+  @Test
+  @Tag("extended")
+  void aNewKindOfTimeKeepsItsTextOrWarns() throws IOException {
+    run("SET standard_sql = 0");
+    String local = "DateTime64(6, 'Etc/GMT-0')";
+    for (String instant :
+        List.of(
+            "DateTime", "DateTime64(6)", "DateTime('Asia/Tokyo')", "DateTime64(3, 'Asia/Tokyo')")) {
+      for (List<String> types : List.of(List.of(local, instant), List.of(instant, local))) {
+        run(
+            "CREATE OR REPLACE TABLE t (c " + types.get(0) + ") ENGINE = MergeTree ORDER BY ()",
+            "INSERT INTO t VALUES ('2026-01-15 10:00:00')");
+        notes.clear();
+        run("ALTER TABLE t MODIFY COLUMN c " + types.get(1));
+        boolean warned = notes.stream().anyMatch(note -> note.contains("sees other times"));
+        assertThat(texts("c", "FROM t").get(0).startsWith("2026-01-15 10:00:00"))
+            .as("%s", types)
+            .isNotEqualTo(warned);
+      }
+    }
+  }
+
   /** Regression: west of Greenwich, a new row went within seconds. */
   @ParameterizedTest
   @ValueSource(strings = {"America/Los_Angeles", "Asia/Tokyo", "UTC"})
