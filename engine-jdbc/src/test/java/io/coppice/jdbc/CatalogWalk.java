@@ -599,6 +599,11 @@ abstract class CatalogWalk {
         "SELECT oprname, concat_ws(';', nullif(oprleft, 0)::regtype, oprright::regtype) FROM pg_operator");
   }
 
+  /** The form of an operator with its right operand. A number sign and a space begin a comment. */
+  private static String beforeOperand(String sign) {
+    return sign.equals("#") ? "#(%s)" : sign + " %s";
+  }
+
   @Test
   void operatorsAgree() throws SQLException {
     Set<List<String>> operators = operators();
@@ -613,7 +618,10 @@ abstract class CatalogWalk {
           && !sign.contains("?")
           && !parameters.isEmpty()
           && parameters.size() <= 2) {
-        checkForm(sign, parameters.size() == 1 ? sign + " %s" : "%s " + sign + " %s", parameters);
+        checkForm(
+            sign,
+            parameters.size() == 1 ? beforeOperand(sign) : "%s " + beforeOperand(sign),
+            parameters);
       }
     }
     for (String test : List.of("IS TRUE", "IS NOT FALSE", "IS UNKNOWN", "ISNULL", "NOTNULL")) {
@@ -654,9 +662,13 @@ abstract class CatalogWalk {
               .anyMatch(
                   kind ->
                       !coppice
-                          .answer("SELECT " + kind.get(0) + " " + sign + " " + kind.get(1))
+                          .answer(
+                              "SELECT "
+                                  + kind.get(0)
+                                  + " "
+                                  + beforeOperand(sign.replace("%", "%%")).formatted(kind.get(1)))
                           .equals(ComparedDatabase.ERROR))) {
-        steps.add(sign.replace("%", "%%") + " %s");
+        steps.add(beforeOperand(sign.replace("%", "%%")));
       }
     }
     for (String first : steps) {

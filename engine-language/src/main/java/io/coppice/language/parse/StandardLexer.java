@@ -17,6 +17,9 @@ import org.antlr.v4.runtime.misc.Interval;
  * same in ClickHouse's dialect.
  */
 final class StandardLexer extends ClickHouseLexer {
+  /** The text of the token for a number sign that may be a comment or an operator. */
+  static final String DOUBTFUL_SIGN = "# ";
+
   private static final char STAND_IN = '\u0001';
 
   /** Each comes before its prefixes. */
@@ -30,6 +33,17 @@ final class StandardLexer extends ClickHouseLexer {
       Pattern.compile(
           "(?i)[^\\w)\\]'\"`]+|SELECT|DISTINCT|FROM|JOIN|ON|USING|WHERE|AND|OR|NOT|IN|BY|HAVING|AS|ASC|DESC"
               + "|CASE|WHEN|THEN|ELSE|UNION|ALL|WITH|SET|VALUES|LIMIT|FINAL|SETTINGS");
+
+  /**
+   * A comment that reads as the rest of PostgreSQL's exclusive or: a number alone, or an operand
+   * with the rest of a statement.
+   */
+  private static final Pattern OPERAND_COMMENT =
+      Pattern.compile(
+          "# \\s*+([-~]?\\d++|\\?)\\s*+([;)].*|(?i:AS\\s++\\w++\\s*+[,;]?\\s*+)|[-+*/&|#=<>!]++\\s*+\\d++\\W*+)?"
+              + "|# \\s*+([-~]?[\\w.]++|\\?)\\s++(AS\\s++\\w++\\s++)?(FROM|WHERE)\\s.*"
+              + "|# \\s*+(?i:CAST)\\(.*"
+              + "|# \\s*+(\\d++|\\?)\\s++(?i:where)\\s++[\\w.]++\\s*+[=<>].*");
 
   private static final String UNIT = "(YEAR|MONTH|DAY|HOUR|MINUTE|SECOND)\\b";
   private static final int MAX_UNITS_CHARS = 100;
@@ -58,8 +72,9 @@ final class StandardLexer extends ClickHouseLexer {
   /** The parameters of a lambda, in a function such as arrayMap or in CREATE FUNCTION. */
   private static final Pattern LAMBDA_HEAD =
       Pattern.compile(
-          "\\b((array|map)[A-Z]\\w*+\\s*+\\(|(?i:AS)\\b)(\\s|--.*+|/\\*.*?\\*/)*+"
-              + "(\\w++|\"[^\"]*+\"|`[^`]*+`|\\([^()]*+\\))\\s*+$");
+          "\\b((array|map)[A-Z]\\w*+[\"`]?%1$s\\(|(?i:AS|WITH|APPLY)\\b)(%1$s\\()*%1$s"
+                  .formatted("(\\s|--.*+|#[ !].*+|/\\*(?s:.*?)\\*/)*+")
+              + "([\\p{L}\\w]++|\"[^\"]*+\"|`[^`]*+`|\\([^()]*+\\))\\s*+$");
 
   private final CharStream written;
   private Token previous;
@@ -123,18 +138,19 @@ final class StandardLexer extends ClickHouseLexer {
     return found;
   }
 
-  /** Behind an operand on the same line, a number sign is an operator and begins no comment. */
+  /** Refuses a comment behind an operand if it is more likely to be an operator. */
   @Override
   public void skip() {
-    if (!beginsWith("# ")
+    if (!beginsWith(DOUBTFUL_SIGN)
         || previous == null
         || previous.getLine() != _tokenStartLine
-        || BEFORE_COMMENT.matcher(previous.getText()).matches()) {
+        || BEFORE_COMMENT.matcher(previous.getText()).matches()
+        || !OPERAND_COMMENT.matcher(getText()).matches()) {
       super.skip();
       return;
     }
-    _input.seek(_tokenStartCharIndex + 1);
-    setCharPositionInLine(_tokenStartCharPositionInLine + 1);
+    _input.seek(_tokenStartCharIndex + DOUBTFUL_SIGN.length());
+    setCharPositionInLine(_tokenStartCharPositionInLine + DOUBTFUL_SIGN.length());
     setType(UNEXPECTED);
   }
 

@@ -28,6 +28,12 @@ final class SyntaxErrors extends BaseErrorListener {
 
   static EngineException error(
       Recognizer<?, ?> recognizer, Token offending, RecognitionException cause) {
+    if (offending.getText().equals(StandardLexer.DOUBTFUL_SIGN)) {
+      return EngineException.of(
+          ErrorCode.SYNTAX_ERROR,
+          "syntax error at %s: this # may begin a comment or be an exclusive or. Write -- for a comment, or xor(a, b)",
+          position(offending));
+    }
     String expected = "";
     if (recognizer instanceof org.antlr.v4.runtime.Parser parser) {
       IntervalSet tokens =

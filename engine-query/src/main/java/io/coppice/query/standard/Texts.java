@@ -8,7 +8,10 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.IntPredicate;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** The functions of strings. They count characters, where ClickHouse's count bytes. */
@@ -80,17 +83,18 @@ final class Texts {
   /** DuckDB prints a decimal as a DOUBLE there. */
   private Value formatted(String function, Value pattern, List<Value> values) {
     // ClickHouse prints the bits of a large UInt64 as a negative number for %d.
-    boolean signed =
-        function.equals("printf")
-            && pattern.text().orElse("%d").matches("(?s).*%[-+ #.\\d]*[di].*");
+    IntPredicate signed =
+        index ->
+            function.equals("printf")
+                && pattern.text().map(text -> isSignedField(text, index)).orElse(true);
     Stream<Value> printed =
-        values.stream()
+        IntStream.range(0, values.size())
+            .mapToObj(
+                i ->
+                    values.get(i).type() == PlainType.UINT64 && signed.test(i)
+                        ? conversions.to(values.get(i), PlainType.INT64)
+                        : values.get(i))
             .map(one -> one.type().isDecimal() ? conversions.to(one, PlainType.FLOAT64) : one)
-            .map(
-                one ->
-                    signed && one.type() == PlainType.UINT64
-                        ? conversions.to(one, PlainType.INT64)
-                        : one)
             .map(
                 one ->
                     function.equals("printf")
@@ -99,6 +103,18 @@ final class Texts {
                         ? conversions.exact(one)
                         : string(one));
     return withArguments(function, pattern, printed.toList());
+  }
+
+  /** Whether a pattern of printf prints one of its values with a sign. */
+  private static boolean isSignedField(String pattern, int index) {
+    return Pattern.compile("%[^a-zA-Z%]*+[hlL]*+(.)")
+        .matcher(pattern)
+        .results()
+        .map(field -> field.group(1))
+        .filter(letter -> !letter.equals("%"))
+        .skip(index)
+        .limit(1)
+        .anyMatch(letter -> letter.matches("[di]"));
   }
 
   private Value string(Value value) {
