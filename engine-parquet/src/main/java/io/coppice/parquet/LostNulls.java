@@ -18,6 +18,32 @@ interface LostNulls {
   /** A value is read as the default of its type. */
   default void inValue(Node.Leaf leaf) {}
 
+  /** The same, but a list or map of one column must not be NULL. */
+  default LostNulls refusingLists(String column) {
+    LostNulls others = this;
+    return new LostNulls() {
+      @Override
+      public void inList(Node.Leaf leaf) {
+        if (leaf.path().get(0).equals(column)) {
+          throw nullList(column);
+        }
+        others.inList(leaf);
+      }
+
+      @Override
+      public void inValue(Node.Leaf leaf) {
+        others.inValue(leaf);
+      }
+    };
+  }
+
+  private static EngineException nullList(String column) {
+    return EngineException.of(
+        ErrorCode.CANNOT_INSERT_NULL_IN_ORDINARY_COLUMN,
+        "column %s has a list or map that is NULL; input_format_null_as_default = 1 reads it as empty",
+        column);
+  }
+
   /**
    * For inferred types.
    *
@@ -33,10 +59,7 @@ interface LostNulls {
       public void inList(Node.Leaf leaf) {
         String column = leaf.path().get(0);
         if (!nullAsDefault && settings.infersNewTypes()) {
-          throw EngineException.of(
-              ErrorCode.CANNOT_INSERT_NULL_IN_ORDINARY_COLUMN,
-              "column %s has a list or map that is NULL; input_format_null_as_default = 1 reads it as empty",
-              column);
+          throw nullList(column);
         }
         if (noted.add(column)) {
           settings.note(

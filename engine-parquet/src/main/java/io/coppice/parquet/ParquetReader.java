@@ -65,6 +65,11 @@ final class ParquetReader implements WholeFileFormat.Opened {
   }
 
   @Override
+  public void refuseNullLists(String column) {
+    file = file.refusingNullLists(column);
+  }
+
+  @Override
   public void read(
       Map<String, DataType> types, boolean nullsAreDefaults, int rows, BufferAllocator memory) {
     nullAsDefault = nullsAreDefaults;

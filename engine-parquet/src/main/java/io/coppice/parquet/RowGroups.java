@@ -134,6 +134,11 @@ final class RowGroups implements ColumnarFile {
         lostNulls);
   }
 
+  /** This file, but a list that is NULL is an error in a column. Closing either closes both. */
+  RowGroups refusingNullLists(String column) {
+    return new RowGroups(this, List.copyOf(nodes.values()), lostNulls.refusingLists(column));
+  }
+
   @Override
   public byte[] metadata() throws IOException {
     return Damage.named(

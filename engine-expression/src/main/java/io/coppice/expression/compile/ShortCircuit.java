@@ -59,7 +59,7 @@ public final class ShortCircuit {
       return argument.values(batch);
     }
     // A retry does not try all rows again, or nested conditions would take exponential time.
-    if (batch.isRetry() || !argument.boundedCost()) {
+    if (batch.isRetry() || !argument.boundedCost() || convertsByText(argument)) {
       return forRows(argument, needing(call, index, earlier, batch.rows()), batch);
     }
     try {
@@ -72,6 +72,14 @@ public final class ShortCircuit {
       }
       return forRows(argument, rows, batch);
     }
+  }
+
+  /** Whether it prints a value and parses the text, which takes longer than picking rows. */
+  private static boolean convertsByText(TypedExpression argument) {
+    return argument instanceof TypedExpression.FunctionResult cast
+        && cast.function().equals("CAST")
+        && cast.arguments().get(0) instanceof TypedExpression.FunctionResult text
+        && text.function().equals("toString");
   }
 
   /** The rows in which a condition has the value that ends the search. */

@@ -66,6 +66,10 @@ public interface WholeFileFormat {
     @Internal
     default void useZonesOf(Map<String, DataType> declared, ZoneId zone) {}
 
+    /** Makes a list that is NULL an error in a column. It is called before {@link #read}. */
+    @Internal
+    default void refuseNullLists(String column) {}
+
     /**
      * Begins to read columns.
      *

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import org.apache.arrow.flatbuf.DictionaryBatch;
 import org.apache.arrow.flatbuf.Message;
 import org.apache.arrow.flatbuf.MessageHeader;
@@ -49,6 +50,7 @@ public final class ArrowStreamInput implements BatchReader {
   private final ReadChannel channel;
   private final Map<Long, Field> encoded = new HashMap<>();
   private final Map<Long, FieldVector> dictionaries = new HashMap<>();
+  private final Set<String> noted = new HashSet<>();
   private List<Field> fields;
   private List<Optional<ColumnDefinition>> columns;
   private long rowsRead;
@@ -257,15 +259,7 @@ public final class ArrowStreamInput implements BatchReader {
         }
         ColumnDefinition column = columns.get(i).get();
         try {
-          vectors.add(
-              ArrowColumns.read(
-                  body.next(fields.get(i)),
-                  rows,
-                  column.name(),
-                  fields.get(i).isNullable() ? NullDefaults.readAs(column, options) : column.type(),
-                  true,
-                  options.surroundings(),
-                  allocator));
+          vectors.add(column(body.next(fields.get(i)), rows, column, fields.get(i).isNullable()));
         } catch (RefusedValue e) {
           throw e.in(column.name(), rowsRead);
         }
@@ -277,6 +271,32 @@ public final class ArrowStreamInput implements BatchReader {
     rowsRead += rows;
     return new VectorSchemaRoot(
         vectors.stream().map(FieldVector::getField).toList(), vectors, rows);
+  }
+
+  /** A container that is NULL becomes empty. That gets a note unless its type was declared. */
+  private FieldVector column(
+      ArrowArray array, int rows, ColumnDefinition column, boolean nullable) {
+    DataType type = nullable ? NullDefaults.readAs(column, options) : column.type();
+    Function<Boolean, FieldVector> read =
+        nullAsEmpty ->
+            ArrowColumns.read(
+                array, rows, column.name(), type, nullAsEmpty, options.surroundings(), allocator);
+    if (!options.settings().inferred() || !type.isContainer() || noted.contains(column.name())) {
+      return read.apply(!InputColumn.refusesNullLists(table, column, options));
+    }
+    try {
+      return read.apply(false);
+    } catch (RefusedValue e) {
+      FieldVector filled = read.apply(true); // fails again for any other cause
+      noted.add(column.name());
+      options
+          .settings()
+          .note(
+              name,
+              "column %s has a list, map or struct that is NULL, which is read as empty"
+                  .formatted(column.name()));
+      return filled;
+    }
   }
 
   @Override

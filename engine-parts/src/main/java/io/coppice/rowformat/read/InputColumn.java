@@ -161,6 +161,14 @@ final class InputColumn {
             .anyMatch(FunctionCall.of("isNotNull", Identifier.of(column.name()))::equals);
   }
 
+  /** Whether a list that is NULL is an error for a column, and not an empty array. */
+  static boolean refusesNullLists(
+      TableDefinition table, ColumnDefinition column, BatchReader.Options options) {
+    return options.settings().is(FormatSetting.REQUIRE_VALUES)
+        && !options.settings().is(FormatSetting.NULL_AS_DEFAULT)
+        && isNotNullArray(table, column);
+  }
+
   /** The error for a name that is no column's. */
   static EngineException unknown(TableDefinition table, String name) {
     return unknown(ErrorCode.INCORRECT_DATA, table, name);

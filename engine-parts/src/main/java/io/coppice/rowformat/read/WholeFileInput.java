@@ -73,6 +73,9 @@ public final class WholeFileInput implements BatchReader {
       if (found.get(i).isPresent()) {
         columns.put(names.get(i), found.get(i).get());
         wanted.put(names.get(i), readAs(found.get(i).get(), options));
+        if (InputColumn.refusesNullLists(table, found.get(i).get(), options)) {
+          open.refuseNullLists(names.get(i));
+        }
       }
     }
     if (!options.settings().is(FormatSetting.FORMER_INFERENCE)) {

@@ -254,7 +254,23 @@ final class Aggregates {
       DataType wide = new DataType.DecimalType(Types.WORKING_DIGITS, type.scale());
       Value sum = orNull(call, "sum", isNarrow(type) ? value : conversions.to(value, wide));
       DataType fine = new DataType.DecimalType(Types.WORKING_DIGITS, type.scale() + MEAN_DIGITS);
-      return real(calls.call("divide", Calls.cast("CAST", sum, fine), count));
+      Value mean = real(calls.call("divide", Calls.cast("CAST", sum, fine), count));
+      if (type.scale() >= Conversions.DOUBLE_DIGITS) {
+        return mean;
+      }
+      // While doubles hold both integers, their quotient is rounded once too.
+      Value unit = Value.of(Math.pow(10, type.scale()));
+      Value limit = Value.of(Math.pow(10, Conversions.DOUBLE_DIGITS));
+      Value units =
+          calls.call(
+              "round", calls.call("multiply", Calls.cast("CAST", sum, PlainType.FLOAT64), unit));
+      Value divisor = calls.call("multiply", count, unit);
+      Value small =
+          calls.test(
+              "and",
+              calls.test("less", calls.call("abs", units), limit),
+              calls.test("less", divisor, limit));
+      return calls.call("if", small, calls.call("divide", units, divisor), mean);
     }
     Value unit = Value.of(BigInteger.TEN.pow(type.scale()));
     Value units = calls.call("multiply", orNull(call, "sum", value), unit);

@@ -415,11 +415,11 @@ final class Conversions {
       return direct;
     }
     Value read = Calls.cast("CAST", calls.call("toString", decimal), type);
-    if (from.scale() > DOUBLE_DIGITS / 2) {
+    if (from.scale() > DOUBLE_DIGITS) {
       return read;
     }
-    Value limit = literal(BigDecimal.TEN.pow(DOUBLE_DIGITS - from.scale()), from);
-    return calls.call("if", calls.test("less", calls.call("abs", decimal), limit), direct, read);
+    Value limit = Value.of(Math.pow(10, DOUBLE_DIGITS - from.scale()));
+    return calls.call("if", calls.test("less", calls.call("abs", direct), limit), direct, read);
   }
 
   private Value ofText(Value text, DataType type) {

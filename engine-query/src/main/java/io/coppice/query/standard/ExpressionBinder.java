@@ -597,7 +597,19 @@ final class ExpressionBinder {
       return Value.of(
           plain, context.compiler(Map.of()).typeOf(Subqueries.inSession(context, plain)));
     }
-    return calls.any(name, parameters, passed);
+    try {
+      return calls.any(name, parameters, passed);
+    } catch (EngineException e) {
+      // ClickHouse's now() has whole seconds, and some of its functions take no fraction.
+      List<Value> whole =
+          IntStream.range(0, passed.size())
+              .mapToObj(i -> binding.functions.withWholeNow(passed.get(i), written.get(i)))
+              .toList();
+      if (e.code() != ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT || whole.equals(passed)) {
+        throw e;
+      }
+      return calls.any(name, parameters, whole);
+    }
   }
 
   /** The parameters of a lambda are the elements of the arrays behind it, or a map's entries. */

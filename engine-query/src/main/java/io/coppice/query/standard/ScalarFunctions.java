@@ -312,6 +312,23 @@ final class ScalarFunctions {
                 word.endsWith("STAMP") ? Types.timestamp(scale) : new DataType.Time64Type(scale)));
   }
 
+  /** The same argument, but as a DateTime if it is {@code now()}, with or without a shift. */
+  Value withWholeNow(Value argument, Expression written) {
+    DataType type = argument.type();
+    if (!type.isDateTime64() || type.isWithoutZone() || !isNow(written)) {
+      return argument;
+    }
+    Value seconds = Calls.cast("accurateCast", calls.call("toInt64", argument), PlainType.UINT32);
+    return Calls.cast("CAST", seconds, new DataType.DateTimeType(type.zone()));
+  }
+
+  private static boolean isNow(Expression written) {
+    return written.bare() instanceof FunctionCall call
+        && (call.name().equalsIgnoreCase("now")
+            || call.name().matches("(?i)plus|minus|(add|subtract)\\w+s|date_?(add|sub)|toTimeZone")
+                && call.arguments().stream().anyMatch(ScalarFunctions::isNow));
+  }
+
   /** An argument as ClickHouse's own functions know it. A decimal literal is a Float64 there. */
   Value ofClickHouse(Value argument, Expression written) {
     Expression literal =
