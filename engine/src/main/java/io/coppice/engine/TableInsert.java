@@ -139,6 +139,14 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
       return parts.stream().map(part -> earlier(List.of(part)).hasRows()).distinct().count() > 1;
     }
 
+    /**
+     * Throws if a different insert with the same token makes the table drop only some parts. A
+     * plain table checks that within its commit.
+     *
+     * @param stored whether the others have been stored
+     */
+    default void requireWholeToken(List<PartIds> parts, boolean stored) {}
+
     /** Notes that the rows of a token are one block, which is gathered and skips {@link #run}. */
     default void noteOnlyBlock(String token, long rows) {}
 
@@ -565,6 +573,7 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
     // A single part is stored or dropped whole, so it needs no question beforehand.
     EarlierAttempts earlier =
         ids.size() > 1 && mayConflict() ? requireNoConflict(ids, false) : EarlierAttempts.UNKNOWN;
+    commit.requireWholeToken(ids, false);
     if (earlier.hasRows() || !earlier.isCertain()) {
       requireWholeBlocks(written, ids);
     }
@@ -588,6 +597,9 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
                     : List.of(),
                 sizes().map(this::besideViews)));
     InsertResult result = committed.counted(written, statistics);
+    if (result.rows() > 0 && result.duplicateRows() > 0) {
+      commit.requireWholeToken(ids, true);
+    }
     if (committed.parts().stream().anyMatch(Objects::isNull) && mayConflict()) {
       if (guarded) {
         throw new EngineException(
@@ -759,7 +771,7 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
       if (isFedByToken() && part.block().partitions() == BlockIdentity.Partitions.FIXED) {
         own = own.withNote(new BlockNote(partitionHashes.get(block), whole));
       } else if (part.ofRows().isPresent() && (whole || partsOfBlocks.get(block) > 1)) {
-        own = own.withNote(new BlockNote(part.block().whole().values().low() + block, whole));
+        own = own.withNote(InsertIds.noteOf(part.block(), whole));
       } else if (whole && commit.plain()) {
         own = own.withNote(new BlockNote(block, true));
       }
@@ -772,7 +784,12 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
                       token.orElseThrow() + sourceHolders,
                       part.block().number())));
     }
-    return all;
+    if (token.isEmpty()) {
+      return InsertIds.withNoteOfRows(parts, all);
+    }
+    boolean repeatable =
+        sizedToken(sourceHolders).isPresent() && !(isUnordered() && partsOfBlocks.size() > 1);
+    return repeatable ? InsertIds.withNoteOfToken(parts, all) : all;
   }
 
   /**

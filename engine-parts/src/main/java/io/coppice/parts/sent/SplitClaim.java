@@ -43,7 +43,7 @@ public record SplitClaim(
         "had blocks of other sizes. Repeat it with its format and settings, skip this check with deduplicate_insert_select = 'enable_even_for_bad_queries'"),
     /** The sizes of the blocks, whatever their sum. A table derives it for each partition. */
     ROWS(
-        "had another number of rows, or blocks of other sizes. Give other rows another token, skip this check with deduplicate_insert_select = 'enable_even_for_bad_queries'"),
+        "had rows for other partitions, another number of rows, or blocks of other sizes. Give other rows another token, skip this check with deduplicate_insert_select = 'enable_even_for_bad_queries'"),
     /** The partitions of a block. */
     PARTITIONS(
         "had other partitions, and a materialized view needs whole blocks. Repeat it unchanged");

@@ -5,16 +5,16 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Says which block of several partitions has brought the rows of a deduplication id. It follows the
- * part's name in the id's znode: an underscore, the version 1, a digit for {@code whole}, and 16
- * for {@code block}. Other programs read that as a mutation, so their DROP PARTITION removes the
- * id.
+ * Says which insert or block has brought the rows of a deduplication id. It follows the part's name
+ * in the id's znode: an underscore, the version 1, a digit for {@code whole}, and 16 for {@code
+ * block}. Other programs read that as a mutation, so their DROP PARTITION removes the id.
  *
  * <p>A transaction writes the version 2, a digit (0 and 1 as {@code whole}, 2 without a note), the
  * last 7 digits of {@code block}, and 9 random digits. Views know the rows by those instead of the
  * part's name, which a transaction learns only at its commit.
  *
- * @param block a hash of the block, or of its partitions if it has a token
+ * @param block the hash of an {@link InsertNote}. For a whole block, and in release 1.0.0, it is a
+ *     hash of the block, or of its partitions if it has a token
  * @param whole whether a view has got the block whole, and cannot tell its partitions apart
  */
 public record BlockNote(long block, boolean whole) {
@@ -64,6 +64,11 @@ public record BlockNote(long block, boolean whole) {
   /** The part's name in the text of an id's znode. */
   public static String partIn(String text) {
     return TEXT.matcher(text).replaceFirst("");
+  }
+
+  /** Whether this is the note of a hash. A transaction stores only its last digits. */
+  public boolean hasHash(long hash) {
+    return Math.floorMod(hash, block < SHORT_HASHES ? SHORT_HASHES : HASHES) == block;
   }
 
   /** Whether rows that come with both notes would count twice in a view. */

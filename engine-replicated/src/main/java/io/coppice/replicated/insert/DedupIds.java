@@ -87,8 +87,17 @@ public final class DedupIds {
     };
   }
 
-  /** The ids of a part: those that its commit writes, and those that it only looks for. */
-  public record Ids(List<String> written, List<String> former) {
+  /**
+   * The ids of a part: those that its commit writes, and those that it only looks for.
+   *
+   * @param notes of the written ids that have one
+   * @param claimant present if the part passes {@link StaleIds}
+   */
+  public record Ids(
+      List<String> written,
+      List<String> former,
+      Map<String, BlockNote> notes,
+      Optional<StaleIds.Claimant> claimant) {
     /** Those of rows that are not deduplicated. */
     public static final Ids NONE = new Ids(List.of(), List.of());
 
@@ -99,6 +108,17 @@ public final class DedupIds {
       former = former.stream().filter(seen::add).toList();
     }
 
+    public Ids(List<String> written, List<String> former) {
+      this(written, former, Map.of(), Optional.empty());
+    }
+
+    /** These ids with one note in all that are written. */
+    public Ids noting(Optional<BlockNote> note) {
+      Map<String, BlockNote> all = new HashMap<>();
+      note.ifPresent(one -> written.forEach(id -> all.put(id, one)));
+      return new Ids(written, former, all, claimant);
+    }
+
     /** The written ones, then the former ones. */
     public List<String> all() {
       return Stream.concat(written.stream(), former.stream()).toList();
@@ -106,9 +126,13 @@ public final class DedupIds {
 
     /** The ids of two inserts that share a part. */
     public Ids and(Ids other) {
+      Map<String, BlockNote> all = new HashMap<>(other.notes);
+      all.putAll(notes);
       return new Ids(
           Stream.concat(written.stream(), other.written.stream()).toList(),
-          Stream.concat(former.stream(), other.former.stream()).toList());
+          Stream.concat(former.stream(), other.former.stream()).toList(),
+          all,
+          Optional.empty());
     }
   }
 
@@ -177,7 +201,9 @@ public final class DedupIds {
         ids.written(),
         ids.former().stream()
             .filter(id -> !known.contains(GATHERED + TablePaths.name(id)))
-            .toList());
+            .toList(),
+        ids.notes(),
+        ids.claimant());
   }
 
   /** Whether an insert needs no id that comes from the files of a part of its own. */
@@ -380,7 +406,8 @@ public final class DedupIds {
    * Whether the table knows only some parts of a block, and has removed ids since it took these.
    * Without a removal, an attempt was interrupted. Usually 1 RTT.
    */
-  public static boolean hasForgottenSome(Tenure tenure, List<Ids> parts) {
+  public static boolean hasForgottenSome(Tenure tenure, List<Ids> given) {
+    List<Ids> parts = new StaleIds(tenure).pass(given);
     Map<String, Znode> known =
         DroppedIds.readLive(
             tenure,

@@ -32,8 +32,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
+import java.util.stream.IntStream;
 
 /**
  * The parts of one insert on their way through the coordinator, all in the same two round trips:
@@ -168,6 +170,7 @@ public final class InsertCommit {
     List<PartCommit> slices = parts.stream().map(PartCommit::new).toList();
     all = slices;
     try {
+      passStaleIdsInOrder(slices);
       for (List<PartCommit> together :
           quorum.inLine() ? slices.stream().map(List::of).toList() : List.of(slices)) {
         commitInOrder(together);
@@ -219,10 +222,13 @@ public final class InsertCommit {
    * finds.
    *
    * @param together the places of parts that are dropped together, for each such group
+   * @param passed gets the place and the new ids of each part that passes {@link StaleIds}
    * @return for each part, the texts of the ids that are there
    */
   public List<Map<String, String>> find(
-      List<DedupIds.Ids> parts, Collection<List<Integer>> together) {
+      List<DedupIds.Ids> parts,
+      Collection<List<Integer>> together,
+      BiConsumer<Integer, DedupIds.Ids> passed) {
     List<List<String>> ids = parts.stream().map(DedupIds.Ids::all).toList();
     quorum.prepare();
     List<Map<String, String>> found =
@@ -234,7 +240,7 @@ public final class InsertCommit {
                     ids.size(), Map.<String, String>of()); // as the commit checks
               }
               tenure.session().sync(); // an id that a drop has deleted must not count
-              return readKnown(tenure, ids);
+              return readKnown(tenure, parts, passed);
             });
     for (List<Integer> group : together) {
       if (group.stream().anyMatch(i -> found.get(i).isEmpty())
@@ -296,6 +302,24 @@ public final class InsertCommit {
     if (quorum.required() > 0) {
       parts.apply(quorum.required()).forEach(part -> quorum.expect(part, 0));
       quorum.await();
+    }
+  }
+
+  /**
+   * A part that met a stale id only in its commit would follow the later parts of its partition.
+   */
+  private void passStaleIdsInOrder(List<PartCommit> slices) {
+    if (slices.stream().map(one -> one.part.like().partition()).distinct().count() == slices.size()
+        || slices.stream().allMatch(one -> one.part.claimant().isEmpty())) {
+      return;
+    }
+    List<DedupIds.Ids> before = slices.stream().map(one -> one.part.dedupIds()).toList();
+    try {
+      Iterator<DedupIds.Ids> after =
+          tenures.during(tenure -> new StaleIds(tenure).pass(before)).iterator();
+      slices.forEach(one -> one.part = one.part.withIds(after.next()));
+    } catch (SessionLostException e) {
+      awaitTenure(); // the commit passes them too
     }
   }
 
@@ -408,7 +432,11 @@ public final class InsertCommit {
     heldBack = attempt.isHeldBack();
     if (!refused.isEmpty()) {
       Iterator<Map<String, String>> found =
-          readKnown(tenure, refused.stream().map(one -> one.part.allIds()).toList()).iterator();
+          readKnown(
+                  tenure,
+                  refused.stream().map(one -> one.part.dedupIds()).toList(),
+                  (i, ids) -> refused.get(i).part = refused.get(i).part.withIds(ids))
+              .iterator();
       refused.forEach(one -> one.known.putAll(found.next()));
     }
   }
@@ -431,7 +459,9 @@ public final class InsertCommit {
   }
 
   /** Finds out where the rows are. If that part still waits for a quorum it may yet fail. */
-  private List<Map<String, String>> readKnown(Tenure tenure, List<List<String>> idsOfParts) {
+  private List<Map<String, String>> readKnown(
+      Tenure tenure, List<DedupIds.Ids> parts, BiConsumer<Integer, DedupIds.Ids> passed) {
+    List<List<String>> idsOfParts = parts.stream().map(DedupIds.Ids::all).toList();
     List<Read> reads = new ArrayList<>(Quorums.reads(replica.paths()));
     reads.add(Read.data(replica.paths().of(DroppedIds.NODE)));
     reads.add(LostPartCount.total(replica.paths())); // before the ids, which a loss deletes
@@ -442,14 +472,27 @@ public final class InsertCommit {
     List<Optional<Znode>> nodes = tenure.session().read(reads); // 1 RTT
     if (nodes.get(first - 3).isPresent()) {
       DroppedIds.delete(tenure.session(), replica.paths());
-      return readKnown(tenure, idsOfParts);
+      return readKnown(tenure, parts, passed);
     }
     Iterator<Optional<Znode>> next = nodes.listIterator(first);
     Map<String, Znode> there = new LinkedHashMap<>();
     idsOfParts.forEach(ids -> ids.forEach(id -> next.next().ifPresent(one -> there.put(id, one))));
     if (CompanionIds.forgetOrphan(tenure, there)) {
-      return readKnown(tenure, idsOfParts);
+      return readKnown(tenure, parts, passed);
     }
+    if (parts.stream().anyMatch(ids -> StaleIds.mayBeAmong(ids, there))) {
+      // The other parts of the insert may have the ids of an earlier attempt.
+      List<DedupIds.Ids> whole = new ArrayList<>(parts);
+      all.forEach(one -> whole.add(one.part.dedupIds()));
+      List<DedupIds.Ids> after = new StaleIds(tenure).pass(whole).subList(0, parts.size());
+      if (!after.equals(parts)) {
+        IntStream.range(0, parts.size())
+            .filter(i -> !after.get(i).equals(parts.get(i)))
+            .forEach(i -> passed.accept(i, after.get(i)));
+        return readKnown(tenure, after, passed);
+      }
+    }
+
     Set<String> waiting = new HashSet<>(Znodes.names(nodes.get(2)));
     nodes.get(1).ifPresent(status -> waiting.add(QuorumEntry.parse(status.text()).part().text()));
     Set<String> failed = Set.copyOf(Znodes.names(nodes.get(first - 1)));

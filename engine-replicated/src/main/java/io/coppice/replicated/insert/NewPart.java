@@ -9,6 +9,7 @@ import io.coppice.replicated.replica.TablePaths;
 import io.coppice.replicated.shared.ListedPart;
 import io.coppice.replicated.znode.PartHeader;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -22,8 +23,8 @@ import java.util.Optional;
  * @param attached whether it comes from {@code detached/}, where other replicas may have it too
  * @param sources the detached part of a shared table that it replaces, if any
  * @param formerIds are looked for like {@code ids}, and not written
- * @param note is written into each id
- * @param suffixes follow the part's name in some ids, instead of the note
+ * @param claimant present if the part passes {@link StaleIds}
+ * @param suffixes follow the part's name in some ids
  */
 public record NewPart(
     String directory,
@@ -34,26 +35,12 @@ public record NewPart(
     boolean attached,
     List<ListedPart> sources,
     List<String> formerIds,
-    Optional<BlockNote> note,
+    Optional<StaleIds.Claimant> claimant,
     Map<String, String> suffixes) {
   public NewPart {
     ids = List.copyOf(ids);
     sources = List.copyOf(sources);
     formerIds = List.copyOf(formerIds);
-  }
-
-  /** A part whose ids all have one text. */
-  public NewPart(
-      String directory,
-      PartName like,
-      boolean compact,
-      PartHeader header,
-      List<String> ids,
-      boolean attached,
-      List<ListedPart> sources,
-      List<String> formerIds,
-      Optional<BlockNote> note) {
-    this(directory, like, compact, header, ids, attached, sources, formerIds, note, Map.of());
   }
 
   /** A part without a note. */
@@ -66,7 +53,17 @@ public record NewPart(
       boolean attached,
       List<ListedPart> sources,
       List<String> formerIds) {
-    this(directory, like, compact, header, ids, attached, sources, formerIds, Optional.empty());
+    this(
+        directory,
+        like,
+        compact,
+        header,
+        ids,
+        attached,
+        sources,
+        formerIds,
+        Optional.empty(),
+        Map.of());
   }
 
   /** A part without former ids. */
@@ -95,18 +92,44 @@ public record NewPart(
   /** This part in place of detached parts of a shared table. */
   public NewPart replacing(List<ListedPart> detached) {
     return new NewPart(
-        directory, like, compact, header, ids, attached, detached, formerIds, note, suffixes);
+        directory, like, compact, header, ids, attached, detached, formerIds, claimant, suffixes);
   }
 
   /** This part after its files were written again. Its rows keep their ids. */
   public NewPart rewritten(boolean nowCompact, PartHeader nowHeader) {
     return new NewPart(
-        directory, like, nowCompact, nowHeader, ids, attached, sources, formerIds, note, suffixes);
+        directory,
+        like,
+        nowCompact,
+        nowHeader,
+        ids,
+        attached,
+        sources,
+        formerIds,
+        claimant,
+        suffixes);
   }
 
-  public NewPart withNote(Optional<BlockNote> other) {
+  /** This part with other ids and their notes. */
+  public NewPart withIds(DedupIds.Ids other) {
+    Map<String, String> texts = new HashMap<>();
+    other.notes().forEach((id, note) -> texts.put(id, note.text()));
     return new NewPart(
-        directory, like, compact, header, ids, attached, sources, formerIds, other, suffixes);
+        directory,
+        like,
+        compact,
+        header,
+        other.written(),
+        attached,
+        sources,
+        other.former(),
+        other.claimant(),
+        texts);
+  }
+
+  DedupIds.Ids dedupIds() {
+    return new DedupIds.Ids(ids, formerIds, Map.of(), claimant)
+        .noting(ids.stream().findFirst().map(suffixes::get).flatMap(BlockNote::in));
   }
 
   /** The ids that must not be there. */
@@ -128,12 +151,11 @@ public record NewPart(
   /** What makes its ids, which come first, and its znodes. */
   public List<Op> creation(Replica replica, PartName name) {
     List<Op> ops = new ArrayList<>();
-    String suffix = note.map(BlockNote::text).orElse("");
+
     ids.forEach(
         id ->
             ops.add(
-                Op.create(
-                    replica.paths().of(id), name.text() + suffixes.getOrDefault(id, suffix))));
+                Op.create(replica.paths().of(id), name.text() + suffixes.getOrDefault(id, ""))));
     formerIds.forEach(id -> ops.add(Op.checkAbsent(replica.paths().of(id))));
     ops.addAll(PartRegistry.creation(replica, name, header));
     return ops;

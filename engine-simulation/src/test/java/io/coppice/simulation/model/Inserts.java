@@ -20,6 +20,7 @@ final class Inserts {
   private static final long OPEN_POSITION = -1;
 
   private static final Pattern TUPLE = Pattern.compile("\\(([^)]*)\\)");
+  private static final Pattern KEY = Pattern.compile("\\bk=(-?[0-9]+)");
   private static final List<String> VIEW_COLUMNS = List.of("k", "v", "s");
 
   private Inserts() {}
@@ -166,15 +167,30 @@ final class Inserts {
                 .map(column -> change.step().schema().orElse(table.schema).field(column).type())
                 .toList();
     String insert = token.isEmpty() ? form + rows : rows.toString();
-    if (!token.isEmpty() && isDroppedWhole(change, token, insert)) {
+    Map<InsertId, InsertId.Use> others = new LinkedHashMap<>(table.ids);
+    others.keySet().removeIf(id -> token.isEmpty() || !id.identity().startsWith(token + "#"));
+    others.values().removeIf(use -> use.insert().equals(insert) || use.writer() != 0);
+    boolean byPlaces =
+        others.values().stream().anyMatch(use -> continues(change, insert, use.insert()));
+    if (!byPlaces && isDroppedWhole(change, others, rows)) {
       return;
     }
     int blockRows =
         change.get("blockRows").isEmpty() ? rows.size() : change.get("blockRows").charAt(0) - '0';
+    boolean repeated = table.ids.values().stream().anyMatch(use -> use.insert().equals(insert));
     boolean byPartition = table.replicated() && !change.sets("async_insert");
     for (int from = 0; from < rows.size(); from += blockRows) {
       List<Map<String, Long>> block = rows.subList(from, Math.min(rows.size(), from + blockRows));
       for (List<Map<String, Long>> piece : pieces(change, block)) {
+        if (byPlaces && change.either()) {
+          continue;
+        }
+        if (byPlaces) {
+          piece.stream()
+              .map(row -> new InsertId(token + "#" + row.get("v"), Row.partitionOf(row.get("k"))))
+              .filter(others::containsKey)
+              .forEach(table.ids::remove);
+        }
         // A token stands for its rows, however they are divided into blocks.
         Function<Map<String, Long>, InsertId> idOf =
             row ->
@@ -191,42 +207,83 @@ final class Inserts {
                     Collectors.toList()))
             .forEach(
                 (known, some) ->
-                    storeOnce(change, known, insert, some)
+                    storeOnce(change, known, insert, repeated, some)
                         .ifPresent(
                             use -> some.forEach(row -> table.ids.put(idOf.apply(row), use))));
       }
     }
   }
 
-  /** A token that returns with other rows is stored whole or not at all. */
-  private static boolean isDroppedWhole(Change change, String token, String insert) {
+  /**
+   * Whether the rows of a token pass for a retry with other values, because each partition has as
+   * many as before. Further blocks may follow. The table then knows each piece by its place.
+   */
+  private static boolean continues(Change change, String insert, String earlier) {
+    List<Integer> own = partitionsOf(change, insert);
+    List<Integer> other = partitionsOf(change, earlier);
+    int count = Math.min(own.size(), other.size());
+    return (own.size() == other.size() || !change.get("blockRows").isEmpty())
+        && own.stream()
+            .limit(count)
+            .sorted()
+            .toList()
+            .equals(other.stream().limit(count).sorted().toList());
+  }
+
+  private static List<Integer> partitionsOf(Change change, String rows) {
+    return KEY.matcher(rows)
+        .results()
+        .map(key -> change.table().varies ? 0 : Row.partitionOf(Long.parseLong(key.group(1))))
+        .toList();
+  }
+
+  /**
+   * A token that returns with other rows is stored whole or not at all. Other partitions may have
+   * the same token, and rows that cancel each other may leave no id.
+   */
+  private static boolean isDroppedWhole(
+      Change change, Map<InsertId, InsertId.Use> others, List<Map<String, Long>> rows) {
     ModelTable table = change.table();
-    List<InsertId> others =
-        table.ids.keySet().stream()
-            .filter(id -> id.identity().startsWith(token + "#"))
-            .filter(id -> !table.ids.get(id).insert().equals(insert))
-            .filter(id -> table.ids.get(id).writer() == 0)
+    List<InsertId> met =
+        others.keySet().stream()
+            .filter(
+                id ->
+                    table.varies
+                        || rows.stream()
+                            .anyMatch(row -> Row.partitionOf(row.get("k")) == id.partition()))
             .toList();
-    if (others.isEmpty()) {
+    if (met.isEmpty()) {
       return false;
     }
-    if (others.stream().anyMatch(id -> isCertain(table, table.ids.get(id))) || change.either()) {
+    if ((!table.schema.fold().cancels()
+            && met.stream().anyMatch(id -> isCertain(table, others.get(id))))
+        || change.either()) {
       return true;
     }
-    others.forEach(table.ids::remove);
+    met.forEach(table.ids::remove);
     return false;
   }
 
   /** Returns what is known of the rows' id afterwards; nothing if the insert has ended before. */
   private static Optional<InsertId.Use> storeOnce(
-      Change change, Optional<InsertId.Use> known, String insert, List<Map<String, Long>> rows) {
+      Change change,
+      Optional<InsertId.Use> known,
+      String insert,
+      boolean repeated,
+      List<Map<String, Long>> rows) {
     InsertId.Use use;
-    if (known.isPresent() && isRetry(change, known.get(), insert)) {
+    if (known.isPresent() && isRetry(change, known.get(), insert, repeated)) {
       use = known.get().confirmed();
     } else if (change.completes()) {
       store(change, rows);
       Set<Long> serials = rows.stream().map(row -> row.get("v")).collect(Collectors.toSet());
-      use = new InsertId.Use(insert, serials, true, false, false, change.scope(), change.scope());
+      // Sums of zero leave no part and no id. In other blocks, the same rows are then stored.
+      boolean certain =
+          change.table().schema.fold() != Fold.SUMMING
+              || change.get("blockRows").isEmpty()
+              || rows.stream().mapToLong(row -> row.get("s")).sum() != 0;
+      use =
+          new InsertId.Use(insert, serials, certain, false, false, change.scope(), change.scope());
     } else {
       return Optional.empty();
     }
@@ -237,7 +294,10 @@ final class Inserts {
     return Optional.of(use);
   }
 
-  private static boolean isRetry(Change change, InsertId.Use use, String insert) {
+  /**
+   * @param repeated whether the table has other ids from an earlier attempt of the insert
+   */
+  private static boolean isRetry(Change change, InsertId.Use use, String insert, boolean repeated) {
     ModelTable table = change.table();
     if (use.writer() != 0) {
       // Equal inserts of one transaction all count. The manual leaves open what a token does there.
@@ -245,7 +305,8 @@ final class Inserts {
     }
     if (use.disturbed() && !use.insert().equals(insert)) {
       // The id of rows that have been deleted must not drop those of a different insert.
-      return table.rows().anyMatch(row -> row.active() && use.serials().contains(row.serial()))
+      return (repeated
+              || table.rows().anyMatch(row -> row.active() && use.serials().contains(row.serial())))
           && change.either();
     }
     boolean byWholeBlocks =

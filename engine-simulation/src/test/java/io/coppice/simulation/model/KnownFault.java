@@ -39,45 +39,6 @@ enum KnownFault {
           at.line.has("ALTER UPDATE|UPDATE|CLEAR COLUMN|MATERIALIZE COLUMN|MODIFY an ALIAS")
               && at.tables().anyMatch(Situation::materializesUnstoredDefault)),
 
-  /** The id of deleted rows drops the equal partition or block of a different insert. */
-  ID_OF_DELETED_ROWS(
-      at ->
-          (at.replicated() || at.line.has("INSERT in blocks"))
-              && at.earlier(".*").anyMatch(past -> at.sharesRowsWith(past.line()))
-              && (at.earlier("ALTER DELETE|DELETE FROM").findAny().isPresent() || at.expires())),
-
-  /** A token that returns with rows for another partition stores only those. */
-  HALF_STORED_TOKEN(
-      at ->
-          !at.token(at.line).isEmpty()
-              && at.earlier(".*")
-                  .map(ModelRun.Past::line)
-                  .anyMatch(
-                      past ->
-                          at.token(past).equals(at.token(at.line))
-                              && !past.get("rows").equals(at.line.get("rows")))),
-
-  /**
-   * A token that returns in other blocks is stored in part, if it has ClickHouse's ids, rows that
-   * cancel each other, or several partitions.
-   */
-  TOKEN_IN_OTHER_BLOCKS(
-      at ->
-          !at.token(at.line).isEmpty()
-              && (at.earlier("SET the ids").findAny().isPresent()
-                  || at.tables().anyMatch(table -> table.schema.fold().cancels())
-                  || Inserts.sent(at.line.calls().get(0)).stream()
-                          .map(row -> Row.partitionOf(row.get("k")))
-                          .distinct()
-                          .count()
-                      > 1)
-              && at.earlier("INSERT in blocks")
-                  .map(ModelRun.Past::line)
-                  .anyMatch(
-                      past ->
-                          at.token(past).equals(at.token(at.line))
-                              && !past.get("blockRows").equals(at.line.get("blockRows")))),
-
   /** A target has other ids for a view that needs whole blocks, so it misses the retry. */
   RETRY_AFTER_MODIFY_QUERY(
       at ->
@@ -101,17 +62,6 @@ enum KnownFault {
 
   /** DROP TABLE takes the last replica that is not marked as lost, and no other can start again. */
   DROP_OF_THE_LAST_CURRENT_REPLICA(at -> at.line.has("replace the replica") && at.hasLostReplica()),
-
-  /**
-   * After a mutation, a transaction commits although the rows that it repeats have been dropped.
-   */
-  REPEAT_OF_DROPPED_ROWS(
-      at ->
-          at.line.session() != 0
-              && at.line.has("ALTER UPDATE|ALTER DELETE|UPDATE|DELETE FROM")
-              && at.earlier(".*")
-                  .map(ModelRun.Past::line)
-                  .anyMatch(past -> past.session() == at.line.session() && at.isRepeat(past))),
 
   /** A mutation misses acknowledged rows whose replica loses its session while it writes them. */
   QUEUED_ROWS_OF_A_LOST_SESSION(
@@ -169,13 +119,6 @@ enum KnownFault {
           .anyMatch(path -> keeper.get(path).orElseThrow().text().equals("1"));
     }
 
-    /** Whether the rows of an insert have been sent more than once. */
-    boolean isRepeat(Line insert) {
-      String rows = insert.get("rows");
-      return !rows.isEmpty()
-          && earlier(".*").filter(past -> past.line().get("rows").equals(rows)).count() > 1;
-    }
-
     static boolean materializesUnstoredDefault(ModelTable table) {
       Collection<Schema.Field> fields = table.schema.fields().values();
       return fields.stream()
@@ -191,16 +134,8 @@ enum KnownFault {
           .anyMatch(name -> table.rows().anyMatch(row -> !row.cells().containsKey(name)));
     }
 
-    boolean expires() {
-      return tables().anyMatch(table -> table.schema.expires());
-    }
-
     Stream<ModelRun.Past> earlier(String actions) {
       return run.history.stream().filter(past -> past.line().has(actions));
-    }
-
-    String token(Line insert) {
-      return Inserts.token(insert.calls().get(0));
     }
 
     boolean sharesRowsWith(Line other) {

@@ -145,12 +145,29 @@ final class RowActions {
     }
   }
 
-  /** Whether a transaction has only inserted rows that are duplicates or may cancel each other. */
+  /**
+   * Whether a transaction has changed no row, and has only inserted rows that are duplicates or may
+   * cancel each other.
+   */
   private static boolean storesNothing(State.Transaction transaction) {
     List<State.Write> writes = transaction.writes();
-    if (writes.isEmpty()
-        || writes.stream().anyMatch(write -> !write.step().line().has(InsertActions.NAMES))) {
+    if (writes.isEmpty()) {
       return false;
+    }
+    for (int i = 0; i < writes.size(); i++) {
+      State before = writes.get(i).source();
+      State after = i + 1 < writes.size() ? writes.get(i + 1).source() : transaction.view();
+      Line line = writes.get(i).step().line();
+      boolean findsNoRow =
+          line.has("ALTER UPDATE|ALTER DELETE|UPDATE|DELETE FROM")
+              && before
+                  .table(line.get("table"))
+                  .rows()
+                  .toList()
+                  .equals(after.table(line.get("table")).rows().toList());
+      if (!line.has(InsertActions.NAMES) && !findsNoRow) {
+        return false;
+      }
     }
     State first = writes.get(0).source();
     return transaction.view().tables.entrySet().stream()

@@ -259,7 +259,8 @@ class PartitionDedupStoriesTest extends TwoReplicas {
     create();
     String token = "SETTINGS insert_deduplication_token = '%s' ";
     stored(a, token.formatted("one") + FIRST);
-    assertThat(stored(b, token.formatted("one") + "VALUES (1, 7, 0), (2, 3, 0)")).isEqualTo(1);
+    assertThat(stored(b, token.formatted("one") + "VALUES (1, 7, 0)")).isZero();
+    assertThat(stored(b, token.formatted("one") + "VALUES (2, 3, 0)")).isEqualTo(1);
     assertThat(stored(b, token.formatted("two") + FIRST)).isEqualTo(2);
     assertThat(stored(b, FIRST)).isEqualTo(2);
     assertThat(idCount()).isEqualTo(4);

@@ -8,12 +8,14 @@ import io.coppice.engine.InsertResult;
 import io.coppice.engine.insert.InsertIds;
 import io.coppice.engine.insert.PartIds;
 import io.coppice.engine.insert.ReplicaIds;
+import io.coppice.engine.replicated.ReplicaWaits;
 import io.coppice.engine.replicated.ReplicatedStorage;
 import io.coppice.engine.runtime.Cleanup;
 import io.coppice.engine.store.ReplicaSchema;
 import io.coppice.engine.table.TableState;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.name.PartName;
+import io.coppice.parts.sent.SplitClaim;
 import io.coppice.parts.write.PartBuilder;
 import io.coppice.parts.write.PartIdentity;
 import io.coppice.parts.write.WrittenPart;
@@ -21,11 +23,13 @@ import io.coppice.replicated.insert.ClaimZnodes;
 import io.coppice.replicated.insert.DedupIds;
 import io.coppice.replicated.insert.InsertCommit;
 import io.coppice.replicated.insert.NewPart;
+import io.coppice.replicated.insert.StaleIds;
 import io.coppice.replicated.replica.TablePaths;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -62,6 +66,10 @@ final class ReplicatedInsertBatch {
   private final Set<String> ids = new HashSet<>();
   private final List<PartName> parts = new ArrayList<>();
   private final List<ClaimZnodes> claims = new ArrayList<>();
+
+  /** The parts of each insert that has a token and several partitions. */
+  private final List<List<PartIds>> tokens = new ArrayList<>();
+
   private final Map<String, Long> idBytes = new HashMap<>();
   private long sizeBytes;
   private int roundTrips;
@@ -138,9 +146,8 @@ final class ReplicatedInsertBatch {
     Member member = new Member(entry);
     InsertIds insertIds = new InsertIds(table, begun);
     Optional<InsertIds> aliasIds = entry.alias().map(any -> new InsertIds(table, begun));
-    ReplicaIds znodes =
-        new ReplicaIds(
-            replica.protocol().tenures().replica(), key.settings().replicated().version(), true);
+    ReplicaIds znodes = znodes();
+    List<PartIds> all = new ArrayList<>();
     for (PartIdentity part : identities) {
       member.rows.put(part.partition(), part.rows());
       PartIds own = insertIds.next(part, entry.token());
@@ -151,11 +158,31 @@ final class ReplicatedInsertBatch {
       if (aliasIds.isPresent()) {
         own = own.orKnownAs(aliasIds.get().next(part, entry.alias()));
       }
-      member.ids.put(part.partition(), znodes.of(own, Optional.empty()));
-      member.ofBlock.addAll(znodes.ofWholeBlock(own));
+      boolean noted = part.ofRows().isPresent() && identities.size() > 1;
+      all.add(noted ? own.withNote(InsertIds.noteOf(part.block(), false)) : own);
+    }
+    if (entry.token().isEmpty()) {
+      all = InsertIds.withNoteOfRows(identities, all);
+    } else if (!spooled
+        || entry.claims().stream().anyMatch(one -> one.kind() == SplitClaim.Kind.SIZES)) {
+      all = InsertIds.withNoteOfToken(identities, all);
+    }
+    for (int i = 0; i < all.size(); i++) {
+      member.ids.put(identities.get(i).partition(), znodes.of(all.get(i), Optional.empty()));
+      member.ofBlock.addAll(znodes.ofWholeBlock(all.get(i)));
     }
     if (identities.isEmpty() && entry.rows() > 0) {
       return false; // its rows are more than a block
+    }
+    if (znodes.mayBeHalfStored(all)) {
+      if (member.ids.values().stream()
+              .map(own -> own.written().stream().anyMatch(ids::contains))
+              .distinct()
+              .count()
+          > 1) {
+        return false; // another insert of the batch has its token in some partitions
+      }
+      tokens.add(all);
     }
     members.add(member);
     if (!entry.claims().isEmpty()) {
@@ -178,6 +205,11 @@ final class ReplicatedInsertBatch {
     return true;
   }
 
+  private ReplicaIds znodes() {
+    return new ReplicaIds(
+        replica.protocol().tenures().replica(), key.settings().replicated().version(), true);
+  }
+
   private long requestBytes(DedupIds.Ids own) {
     TablePaths paths = replica.protocol().tenures().replica().paths();
     return own.all().stream().map(paths::of).map(Op::checkAbsent).mapToLong(Op::sizeBytes).sum();
@@ -191,6 +223,11 @@ final class ReplicatedInsertBatch {
 
   /** Writes and commits all that were taken; tells what became of each, in their order. */
   List<InsertResult> write() throws IOException {
+    if (!tokens.isEmpty()) {
+      ReplicaWaits.during(
+          replica.protocol(),
+          tenure -> znodes().requireWholeTokens(tenure, tokens, Map.of(), false));
+    }
     ClaimZnodes.take(replica.protocol().tenures(), key.settings().replicated(), claims);
     Set<String> expected = Set.copyOf(open.keySet());
     while (!open.isEmpty()) {
@@ -211,6 +248,14 @@ final class ReplicatedInsertBatch {
                     member.duplicateRows,
                     roundTrips))
         .toList();
+  }
+
+  private void passStaleIds(Member member) {
+    List<DedupIds.Ids> before = List.copyOf(member.ids.values());
+    Iterator<DedupIds.Ids> after =
+        ReplicaWaits.during(replica.protocol(), tenure -> new StaleIds(tenure).pass(before))
+            .iterator();
+    member.ids.replaceAll((partition, own) -> after.next());
   }
 
   private static boolean isShared(String partition, List<Member> among) {
@@ -277,6 +322,11 @@ final class ReplicatedInsertBatch {
       } else {
         settled.remove(partition);
         for (Member member : with) {
+          DedupIds.Ids sought = member.ids.getOrDefault(partition, DedupIds.Ids.NONE);
+          if (sought.claimant().isPresent()
+              && sought.all().stream().anyMatch(outcome.known()::containsKey)) {
+            passStaleIds(member);
+          }
           Set<String> ofOthers = new HashSet<>(outcome.known().keySet());
           ofOthers.removeAll(member.ofBlock);
           member.ids.computeIfPresent(

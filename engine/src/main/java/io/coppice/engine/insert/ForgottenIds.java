@@ -81,7 +81,7 @@ final class ForgottenIds {
   }
 
   private static boolean hasAny(Map<String, DeduplicationLog.Entry> entries, List<PartIds> ids) {
-    return !new KnownIds(id -> Optional.ofNullable(entries.get(id)), any -> Set.of())
+    return !new KnownIds(id -> Optional.ofNullable(entries.get(id)), any -> Set.of(), any -> false)
         .parts(ids)
         .isEmpty();
   }

@@ -263,8 +263,12 @@ public final class InsertGroups {
           InsertResult share = share(all, i, member.rows);
           answers.put(member, () -> share);
         } else if (member.ids.all().stream().anyMatch(group.known()::contains)) {
+          // An insert whose id may be stale finds that out alone.
           answers.put(
-              member, () -> new InsertResult(0, List.of(), 0, member.rows, all.roundTrips()));
+              member,
+              member.ids.claimant().isPresent()
+                  ? member.alone
+                  : () -> new InsertResult(0, List.of(), 0, member.rows, all.roundTrips()));
         }
       }
     } catch (IOException | RuntimeException | Error e) {

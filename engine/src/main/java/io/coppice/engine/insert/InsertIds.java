@@ -1,6 +1,7 @@
 package io.coppice.engine.insert;
 
 import io.coppice.base.hash.Hash128;
+import io.coppice.base.hash.SipHash;
 import io.coppice.engine.TableInsert;
 import io.coppice.engine.store.Mutations;
 import io.coppice.engine.table.TableState;
@@ -12,9 +13,11 @@ import io.coppice.parts.sent.SplitClaim;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.write.PartBuilder;
 import io.coppice.parts.write.PartIdentity;
+import io.coppice.replicated.insert.BlockNote;
 import io.coppice.replicated.insert.ClaimZnodes;
 import io.coppice.replicated.insert.DedupIds;
 import io.coppice.replicated.replica.SchemaHistory;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -24,6 +27,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.TreeMap;
 
 /**
  * Derives the {@link PartIds} of one insert from its identity or its token, part by part. Confined
@@ -33,6 +37,7 @@ public final class InsertIds {
   /** A retry is known across so many renames of columns. */
   private static final int MAX_RENAMES = 2;
 
+  private static final long ONE_PART = 0;
   private static final String PLACE = ":part-";
 
   private final PartitionDedupIds formerByRows;
@@ -155,6 +160,61 @@ public final class InsertIds {
     return own.moving().isEmpty() || own.moving().contains(first(DedupIds.ANY_PARTITION, token))
         ? all.orKnownAs(ofOneForm(ClaimZnodes.severalBlocksId(fixedPartition(part), sizes)))
         : all;
+  }
+
+  /**
+   * Adds the note of their insert to the ids of all its parts, which have no token. The hash of the
+   * sorted rows does not depend on their order. The id of an only part stands for all rows already.
+   */
+  public static List<PartIds> withNoteOfRows(List<PartIdentity> parts, List<PartIds> ids) {
+    long ofBlocks =
+        parts.stream()
+            .map(PartIdentity::block)
+            .map(block -> SipHash.combine(block.number(), block.whole().values().low()))
+            .distinct()
+            .reduce(0L, Long::sum);
+    long ofRows =
+        parts.stream()
+            .flatMap(part -> part.ofRows().stream())
+            .mapToLong(rows -> rows.values().low())
+            .sum();
+    boolean sorted = parts.stream().allMatch(part -> part.sorted().isPresent());
+    long hash = parts.size() == 1 ? ONE_PART : sorted ? ofRows : ofBlocks;
+    // An ALTER may have added or removed a varying default since the first attempt.
+    List<Long> others = ofRows == 0 ? List.of(ofBlocks) : List.of(ofBlocks, ofRows);
+    return ids.stream().map(part -> part.within(hash, others)).toList();
+  }
+
+  /**
+   * Adds the note of their insert to the ids of all parts of a token. A retry may have other
+   * values, so only the partitions and numbers of rows count. Further blocks may follow known ones.
+   */
+  public static List<PartIds> withNoteOfToken(List<PartIdentity> parts, List<PartIds> ids) {
+    if (parts.stream()
+        .anyMatch(part -> part.block().partitions() != BlockIdentity.Partitions.FIXED)) {
+      return ids;
+    }
+    Map<Long, Long> byBlock = new TreeMap<>();
+    for (PartIdentity part : parts) {
+      String text = part.block().number() + " " + part.partition() + " " + part.rows();
+      byBlock.merge(
+          part.block().number(),
+          SipHash.hash128(text.getBytes(StandardCharsets.UTF_8)).low(),
+          Long::sum);
+    }
+    List<Long> prefixes = new ArrayList<>();
+    long sum = 0;
+    for (long ofBlock : byBlock.values()) {
+      sum += ofBlock;
+      prefixes.add(sum);
+    }
+    long hash = sum;
+    return ids.stream().map(part -> part.within(hash, prefixes)).toList();
+  }
+
+  /** The note that release 1.0.0 stores for a block without a token. */
+  public static BlockNote noteOf(BlockIdentity block, boolean whole) {
+    return new BlockNote(block.whole().values().low() + block.number(), whole);
   }
 
   private static PartIds ofOneForm(String id) {

@@ -6,6 +6,7 @@ import io.coppice.engine.TableInsert;
 import io.coppice.engine.store.DeduplicationLog;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.sent.SplitClaim;
+import io.coppice.replicated.insert.BlockNote;
 import io.coppice.replicated.insert.DedupIds;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -15,7 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
-import java.util.stream.Collectors;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -24,9 +25,13 @@ import java.util.stream.Stream;
  *
  * @param entries gives what is remembered of an id
  * @param notes gives those that are remembered for a claim
+ * @param mutated whether rows of an inserted part may have been deleted or changed
  */
 public record KnownIds(
-    Function<String, Optional<DeduplicationLog.Entry>> entries, Function<String, Set<Long>> notes) {
+    Function<String, Optional<DeduplicationLog.Entry>> entries,
+    Function<String, Set<Long>> notes,
+    Predicate<PartName> mutated) {
+  private static final String INSERT_NOTE = "insert1";
   private static final int PLACE_BITS = 24;
 
   /**
@@ -94,7 +99,8 @@ public record KnownIds(
   }
 
   /** Finds the new parts of an insert. Throws if an earlier attempt was split in another way. */
-  public Sifted sift(List<PartName> written, List<PartIds> ids, List<SplitClaim> claims) {
+  public Sifted sift(List<PartName> written, List<PartIds> given, List<SplitClaim> claims) {
+    List<PartIds> ids = passStaleIds(given);
     List<Optional<PartName>> earlier = findAll(ids);
     for (int i = 0; i < written.size(); i++) {
       for (SplitClaim claim : claimsOf(ids.get(i), written.get(i), claims)) {
@@ -116,7 +122,54 @@ public record KnownIds(
         fresh.add(i);
       }
     }
+    if (!fresh.isEmpty()
+        && ids.stream()
+            .anyMatch(part -> part.hasToken() && noted(part, false).findAny().isPresent())) {
+      throw SplitClaim.Kind.ROWS.refusal();
+    }
     return new Sifted(ids, fresh, holders);
+  }
+
+  /**
+   * The id of mutated rows does not drop those of a different insert. That insert then writes an id
+   * that includes its note, and always looks for it.
+   */
+  private List<PartIds> passStaleIds(List<PartIds> given) {
+    if (given.stream().anyMatch(part -> part.hasToken() || part.insert().isEmpty())) {
+      return given;
+    }
+    List<PartIds> ids =
+        given.stream().map(part -> part.orKnownAs(PartIds.of(ownId(part)))).toList();
+    // A retry passes no further id: its first attempt was rightly dropped by it.
+    if (ids.stream().anyMatch(part -> noted(part, true).findAny().isPresent())) {
+      return ids;
+    }
+    return ids.stream()
+        .map(
+            part ->
+                noted(part, false).map(DeduplicationLog.Entry::part).anyMatch(mutated)
+                    ? part.knownOnlyAs(ownId(part))
+                    : part)
+        .toList();
+  }
+
+  private static PartIds.Id ownId(PartIds part) {
+    long note = part.insert().orElseThrow().stored().block();
+    return new PartIds.Id(
+        part.written().get(0).unified() + "_of1-" + note, Optional.empty(), List.of());
+  }
+
+  /** The entries of a part's ids that have the note of its own insert, or else of another. */
+  private Stream<DeduplicationLog.Entry> noted(PartIds part, boolean own) {
+    return part.all().stream()
+        .flatMap(id -> entries.apply(id.unified()).stream())
+        .filter(entry -> part.insert().isPresent() && entry.notes().containsKey(INSERT_NOTE))
+        .filter(
+            entry ->
+                own
+                    == part.insert()
+                        .get()
+                        .matches(new BlockNote(entry.notes().get(INSERT_NOTE), false)));
   }
 
   /** The claim by which each part of a group names the first id, the size, and its own place. */
@@ -151,12 +204,11 @@ public record KnownIds(
   /** What the log is to remember of a part. */
   private static Stream<DeduplicationLog.Entry> entriesOf(
       PartIds ids, PartName part, List<SplitClaim> claims) {
-    Map<String, Long> notes =
-        claimsOf(ids, part, claims).stream()
-            .filter(SplitClaim::isRemembered)
-            .collect(
-                Collectors.toUnmodifiableMap(
-                    SplitClaim::id, SplitClaim::storedNote, (first, second) -> first));
+    Map<String, Long> notes = new HashMap<>();
+    claimsOf(ids, part, claims).stream()
+        .filter(SplitClaim::isRemembered)
+        .forEach(claim -> notes.putIfAbsent(claim.id(), claim.storedNote()));
+    ids.insert().ifPresent(insert -> notes.put(INSERT_NOTE, insert.stored().block()));
     List<String> own =
         Stream.concat(ids.extra().stream(), ids.written().stream())
             .map(PartIds.Id::unified)
@@ -170,7 +222,7 @@ public record KnownIds(
                     own.get(k),
                     part,
                     ids.former().unified(),
-                    k == own.size() - 1 ? notes : Map.of()));
+                    k == own.size() - 1 ? Map.copyOf(notes) : Map.of()));
   }
 
   /** The claims of an insert, and the note of a part that has a token. */

@@ -8,6 +8,7 @@ import io.coppice.engine.catalog.CatalogLock;
 import io.coppice.engine.runtime.Cleanup;
 import io.coppice.engine.runtime.IoAction;
 import io.coppice.engine.store.DeduplicationLog;
+import io.coppice.engine.store.Patches;
 import io.coppice.engine.table.AddedChecks;
 import io.coppice.engine.table.PartCopier;
 import io.coppice.engine.table.TableContents;
@@ -250,7 +251,7 @@ public final class LocalInserts {
       KnownIds before = knownIds(any -> true);
       KnownIds.Sifted sifted =
           before.sift(written.stream().map(WrittenPart::name).toList(), ids, claims);
-      reveal(before.parts(ids));
+      reveal(before.parts(sifted.ids()));
       // As ClickHouse, which finds a duplicate with a number in its hand.
       table.nextBlocks(written.size() - sifted.fresh().size());
       List<PartIds> fresh = sifted.ofFresh(ids);
@@ -276,7 +277,17 @@ public final class LocalInserts {
     deduplication.window(remembered());
     return new KnownIds(
         id -> deduplication.entry(id).filter(entry -> counting.test(entry.part())),
-        claim -> deduplication.notes(claim, counting));
+        claim -> deduplication.notes(claim, counting),
+        this::isMutated);
+  }
+
+  /** Whether a mutation, a patch or a TTL may have changed the rows of an inserted part. */
+  private boolean isMutated(PartName inserted) {
+    PartName now = parts.covering(inserted).map(Part::name).orElse(inserted);
+    return now.mutation() > inserted.maxBlock()
+        || !table.mutations().pending(inserted).isEmpty()
+        || !Patches.of(now, Patches.among(parts.active()), Long.MAX_VALUE).isEmpty()
+        || !table.definition().ttl().isEmpty();
   }
 
   /**

@@ -6,6 +6,7 @@ import io.coppice.base.hash.Hash128;
 import io.coppice.engine.TableInsert;
 import io.coppice.parts.write.PartBuilder;
 import io.coppice.replicated.insert.BlockNote;
+import io.coppice.replicated.insert.InsertNote;
 import io.coppice.replicated.znode.PartHeader;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -30,6 +31,7 @@ import java.util.stream.Stream;
  * @param group parts with the same number are committed together, and known together
  * @param note tells the part's block from others that have the same id in this partition
  * @param extra those of the others that the table writes too
+ * @param insert identifies the whole insert, if a different one can have one of these ids
  */
 public record PartIds(
     Kind kind,
@@ -39,7 +41,8 @@ public record PartIds(
     List<Id> others,
     OptionalLong group,
     Optional<BlockNote> note,
-    List<Id> extra) {
+    List<Id> extra,
+    Optional<InsertNote> insert) {
   /** Those of a part without a note. */
   public PartIds(
       Kind kind,
@@ -48,7 +51,16 @@ public record PartIds(
       List<Id> moving,
       List<Id> others,
       OptionalLong group) {
-    this(kind, former, current, moving, others, group, Optional.empty(), List.of());
+    this(
+        kind,
+        former,
+        current,
+        moving,
+        others,
+        group,
+        Optional.empty(),
+        List.of(),
+        Optional.empty());
   }
 
   /** Where the rows come from. */
@@ -106,7 +118,8 @@ public record PartIds(
         others,
         group,
         note,
-        extra);
+        extra,
+        insert);
   }
 
   /** Whether a view has got the part's block whole. */
@@ -115,7 +128,41 @@ public record PartIds(
   }
 
   public PartIds withNote(BlockNote other) {
-    return new PartIds(kind, former, current, moving, others, group, Optional.of(other), extra);
+    return new PartIds(
+        kind, former, current, moving, others, group, Optional.of(other), extra, insert);
+  }
+
+  /** These with the {@link InsertNote} of their insert. Call it after {@link #withNote}. */
+  PartIds within(long hash, List<Long> otherHashes) {
+    return new PartIds(
+        kind,
+        former,
+        current,
+        moving,
+        others,
+        group,
+        note,
+        extra,
+        Optional.of(new InsertNote(hash, otherHashes, note)));
+  }
+
+  /** These with one id in the place of all but the former one. */
+  PartIds knownOnlyAs(Id id) {
+    return new PartIds(
+        kind,
+        former,
+        List.of(id),
+        moving.isEmpty() ? moving : List.of(id),
+        List.of(),
+        group,
+        note,
+        extra,
+        insert);
+  }
+
+  /** Whether the rows are known by a token. */
+  public boolean hasToken() {
+    return former.separate().isPresent();
   }
 
   /** These, looking also for the ids that the part has under another token. */
@@ -128,7 +175,8 @@ public record PartIds(
         Stream.concat(others.stream(), alias.all().stream()).toList(),
         group,
         note,
-        extra);
+        extra,
+        insert);
   }
 
   /** As {@link #orKnownAs}, and the table writes those ids too. */
@@ -139,7 +187,15 @@ public record PartIds(
     }
     more.removeAll(written());
     return new PartIds(
-        kind, former, current, moving, orKnownAs(alias).others, group, note, List.copyOf(more));
+        kind,
+        former,
+        current,
+        moving,
+        orKnownAs(alias).others,
+        group,
+        note,
+        List.copyOf(more),
+        insert);
   }
 
   /** The ids that a table writes unless it has replicas that would not know them. */
@@ -191,7 +247,8 @@ public record PartIds(
 
   /** These for a part that commits with the others of a group. */
   public PartIds inGroup(long number) {
-    return new PartIds(kind, former, current, moving, others, OptionalLong.of(number), note, extra);
+    return new PartIds(
+        kind, former, current, moving, others, OptionalLong.of(number), note, extra, insert);
   }
 
   /** The error for rows that were dropped together, although the table has only some. */

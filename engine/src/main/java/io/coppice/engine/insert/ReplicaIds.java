@@ -1,5 +1,7 @@
 package io.coppice.engine.insert;
 
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.TableInsert;
 import io.coppice.parts.sent.SplitClaim;
 import io.coppice.parts.write.WrittenPart;
@@ -8,6 +10,8 @@ import io.coppice.replicated.insert.ClaimZnodes;
 import io.coppice.replicated.insert.CompanionIds;
 import io.coppice.replicated.insert.DedupIds;
 import io.coppice.replicated.insert.DroppedIds;
+import io.coppice.replicated.insert.InsertNote;
+import io.coppice.replicated.insert.StaleIds;
 import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.replica.Tenure;
 import io.coppice.replicated.znode.PartHeader;
@@ -20,6 +24,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -31,6 +37,7 @@ public final class ReplicaIds {
   private final DedupIds.Version version;
   private final boolean gathered;
   private final boolean allKnow;
+  private final boolean upgraded;
   private final boolean byIdentity;
 
   /**
@@ -41,6 +48,7 @@ public final class ReplicaIds {
     this.version = version;
     this.gathered = gathered;
     this.allKnow = replica.shard().allKnowIdentities();
+    this.upgraded = allKnow && replica.allCurrent() && !replica.settings().classic();
     this.byIdentity = allKnow && version == DedupIds.Version.AUTO && replica.allCurrent();
   }
 
@@ -55,7 +63,7 @@ public final class ReplicaIds {
     List<String> sought = new ArrayList<>();
     for (PartIds.Id id : part.all()) {
       if (id.hasOneForm()) {
-        if (byIdentity) {
+        if (checksSizes()) {
           sought.add(DedupIds.unified(id.unified()));
         }
         continue;
@@ -69,7 +77,21 @@ public final class ReplicaIds {
     if (hasCompanions(part)) {
       (byIdentity ? sought : created).addAll(companions(part.moving()));
     }
-    return new DedupIds.Ids(created, sought);
+    return new DedupIds.Ids(created, sought, Map.of(), claimant(part)).noting(note(part));
+  }
+
+  private Optional<StaleIds.Claimant> claimant(PartIds part) {
+    if (!upgraded || part.hasToken()) {
+      return Optional.empty();
+    }
+    Set<String> alwaysNoted =
+        part.all().stream()
+            .filter(id -> part.note().isPresent() && !id.equals(part.former()))
+            .flatMap(id -> id.byRows().stream())
+            .map(DedupIds::unified)
+            .collect(Collectors.toSet());
+    String ofBlock = DedupIds.unified(part.written().get(0).unified());
+    return part.insert().map(insert -> new StaleIds.Claimant(insert, alwaysNoted, ofBlock));
   }
 
   /** The old scheme knows rows by their files, so rows with other defaults are other rows. */
@@ -121,6 +143,11 @@ public final class ReplicaIds {
         : part.current();
   }
 
+  /** The claims of sizes lie among the unified ids. */
+  private boolean checksSizes() {
+    return byIdentity || (upgraded && !hasOnlyOldScheme());
+  }
+
   private boolean hasOnlyOldScheme() {
     return version == DedupIds.Version.OLD_SEPARATE_HASHES || replica.settings().classic();
   }
@@ -168,13 +195,7 @@ public final class ReplicaIds {
 
   /** The same beside the ids that a transaction has staged, with their texts. */
   public EarlierAttempts earlier(Tenure tenure, List<PartIds> parts, Map<String, String> staged) {
-    List<String> paths =
-        parts.stream()
-            .flatMap(part -> of(part, Optional.empty()).all().stream())
-            .distinct()
-            .toList();
-    Map<String, String> known = new HashMap<>(staged);
-    DroppedIds.readLive(tenure, paths).forEach((path, node) -> known.put(path, node.text()));
+    Map<String, String> known = read(tenure, parts, Optional.empty(), staged);
     boolean former =
         parts.stream().anyMatch(part -> find(part.former(), known).isPresent())
             || known.keySet().stream().anyMatch(CompanionIds::isCompanion);
@@ -184,7 +205,80 @@ public final class ReplicaIds {
         !known.isEmpty(),
         former || (known.isEmpty() && !byIdentity),
         certain,
-        parts.stream().anyMatch(part -> conflicts(part, known)));
+        parts.stream().anyMatch(part -> conflicts(part, known))
+            && conflictsBesideStaleIds(tenure, parts, known));
+  }
+
+  private boolean conflictsBesideStaleIds(
+      Tenure tenure, List<PartIds> parts, Map<String, String> known) {
+    List<DedupIds.Ids> before = parts.stream().map(part -> of(part, Optional.empty())).toList();
+    List<DedupIds.Ids> after = new StaleIds(tenure).pass(before);
+    Map<String, String> live = new HashMap<>(known);
+    for (int i = 0; i < parts.size(); i++) {
+      List<String> ids = after.get(i).all();
+      before.get(i).all().stream().filter(id -> !ids.contains(id)).forEach(live::remove);
+      if (!after.get(i).equals(before.get(i))) {
+        DroppedIds.readLive(tenure, ids)
+            .forEach((id, node) -> live.put(StaleIds.first(id), node.text()));
+      }
+    }
+    return parts.stream().anyMatch(part -> conflicts(part, live));
+  }
+
+  /** Whether a different insert could make the table drop only some of these parts of a token. */
+  public boolean mayBeHalfStored(List<PartIds> parts) {
+    return upgraded
+        && !replica.loader()
+        && parts.size() > 1
+        && parts.get(0).hasToken()
+        && parts.get(0).insert().isPresent();
+  }
+
+  /**
+   * Throws if the table has some parts of an insert's token from a different insert, and lacks the
+   * others. 1 RTT.
+   *
+   * @param inserts the parts of each one that {@link #mayBeHalfStored}
+   * @param staged the ids of a transaction, with their texts
+   * @param stored whether the insert has stored the parts that were missing
+   */
+  public Void requireWholeTokens(
+      Tenure tenure, List<List<PartIds>> inserts, Map<String, String> staged, boolean stored) {
+
+    List<PartIds> all = inserts.stream().flatMap(List::stream).toList();
+    // The ids of a token do not come from files, so any text stands for these.
+    Map<String, String> known = read(tenure, all, Optional.of(""), staged);
+    for (List<PartIds> parts : inserts) {
+      boolean ofOther =
+          parts.stream()
+              .anyMatch(
+                  part ->
+                      find(part.former(), known)
+                          .filter(part.insert().orElseThrow()::differsFrom)
+                          .isPresent());
+      if (ofOther && stored) {
+        throw new EngineException(
+            ErrorCode.DUPLICATE_DATA_PART,
+            "another insert with the same token and other rows has run meanwhile, so the table has stored only some partitions of this one. Look for the missing rows, and insert them with another token");
+      }
+      if (ofOther && !parts.stream().allMatch(part -> isKnown(part, known))) {
+        throw SplitClaim.Kind.ROWS.refusal();
+      }
+    }
+    return null;
+  }
+
+  private static boolean isKnown(PartIds part, Map<String, String> known) {
+    return part.all().stream().anyMatch(id -> !id.hasOneForm() && find(id, known).isPresent());
+  }
+
+  private Map<String, String> read(
+      Tenure tenure, List<PartIds> parts, Optional<String> ofFiles, Map<String, String> staged) {
+    List<String> paths =
+        parts.stream().flatMap(part -> of(part, ofFiles).all().stream()).distinct().toList();
+    Map<String, String> known = new HashMap<>(staged);
+    DroppedIds.readLive(tenure, paths).forEach((path, node) -> known.put(path, node.text()));
+    return known;
   }
 
   /** A former id has no note, so it may be of the same block. */
@@ -195,19 +289,29 @@ public final class ReplicaIds {
             .map(id -> known.get(DedupIds.unified(id.unified())))
             .flatMap(BlockNote::in);
     if (ofToken.isPresent()) {
-      return BlockNote.conflict(part.note(), ofToken);
+      // A statement that skips the checks of its blocks cannot read the note of an insert.
+      return (part.insert().isPresent() || ofToken.get().whole()) && conflicts(part, ofToken);
     }
 
     return part.all().stream()
         .filter(id -> !id.equals(part.former()))
         .flatMap(id -> id.byRows().stream())
         .map(id -> known.get(DedupIds.unified(id)))
-        .anyMatch(text -> text != null && BlockNote.conflict(part.note(), BlockNote.in(text)));
+        .anyMatch(text -> text != null && conflicts(part, BlockNote.in(text)));
   }
 
-  /** What the znodes of a part say about its block. */
+  private static boolean conflicts(PartIds part, Optional<BlockNote> stored) {
+    return BlockNote.conflict(part.note(), stored)
+        && !stored.flatMap(note -> part.insert().filter(own -> own.matches(note))).isPresent();
+  }
+
+  /** What the znodes of a part say about its insert, or about a block that a view needs whole. */
   public Optional<BlockNote> note(PartIds part) {
-    return part.note().filter(any -> byIdentity);
+    Optional<BlockNote> ofInsert = part.insert().map(InsertNote::stored);
+    if (!byIdentity) {
+      return ofInsert.filter(any -> upgraded);
+    }
+    return part.isOfWholeBlock() ? part.note() : ofInsert.or(part::note);
   }
 
   /** The znodes for the claims of rows in some partitions. */
@@ -228,7 +332,7 @@ public final class ReplicaIds {
   /** The znodes for all claims of an insert, whose parts have these partitions. */
   public ClaimZnodes claims(TableInsert.Blocks blocks, List<String> partitions) {
     ClaimZnodes znodes = claims(blocks.claims(), new LinkedHashSet<>(partitions));
-    if (byIdentity && !replica.loader()) {
+    if (checksSizes() && !replica.loader()) {
       blocks
           .sizes()
           .filter(SplitClaim::binds)

@@ -517,6 +517,16 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
       }
 
       @Override
+      public void requireWholeToken(List<PartIds> parts, boolean stored) {
+        ReplicaIds znodes = new ReplicaIds(replica, asked.version(), false);
+        if (znodes.mayBeHalfStored(parts)) {
+          ReplicaWaits.during(
+              protocol,
+              tenure -> znodes.requireWholeTokens(tenure, List.of(parts), Map.of(), stored));
+        }
+      }
+
+      @Override
       public boolean hasForgottenSome(List<WrittenPart> written, List<PartIds> parts)
           throws IOException {
         ReplicaIds znodes = new ReplicaIds(replica, asked.version(), false);
@@ -608,16 +618,15 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
       String partition = part.name().partition();
       parts.add(
           written(
-                  temporary,
-                  part,
-                  history,
-                  header ->
-                      ids.isEmpty()
-                          ? DedupIds.Ids.NONE
-                          : replica.loader()
-                              ? idsOfLoad(blocks, index, partition)
-                              : znodes.ofWritten(ids.get(index), part, header))
-              .withNote(ids.isEmpty() ? Optional.empty() : znodes.note(ids.get(index))));
+              temporary,
+              part,
+              history,
+              header ->
+                  ids.isEmpty()
+                      ? DedupIds.Ids.NONE
+                      : replica.loader()
+                          ? idsOfLoad(blocks, index, partition)
+                          : znodes.ofWritten(ids.get(index), part, header)));
     }
     if (parts.isEmpty()) {
       blocks.position().ifPresent(positions::change);
@@ -713,16 +722,8 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
     }
 
     PartHeader header = PartHeader.of(files);
-    DedupIds.Ids own = ids.apply(header);
-    return new NewPart(
-        directory,
-        part.name(),
-        part.compact(),
-        header,
-        own.written(),
-        false,
-        List.of(),
-        own.former());
+    return new NewPart(directory, part.name(), part.compact(), header, List.of(), false)
+        .withIds(ids.apply(header));
   }
 
   // Altering

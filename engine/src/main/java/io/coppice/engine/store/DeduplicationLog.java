@@ -41,6 +41,8 @@ import java.util.stream.Stream;
  * <p>The targets of views know rows by the name of their source's part. A transaction gives that
  * name only at its commit, so the claim {@code holder} has the block number that they have seen.
  *
+ * <p>The claim {@code insert1} identifies the whole insert that has brought a block.
+ *
  * <p>Adjacent records with the same claim {@code together} leave the window with the last of them.
  *
  * <p>A record is durable before its part is. When a table is opened, records of parts that are not

@@ -191,7 +191,8 @@ final class AddedIds {
           Set<Long> all = new TreeSet<>(stored.notes().apply(claim));
           all.addAll(notes.getOrDefault(claim, Set.of()));
           return all;
-        });
+        },
+        stored.mutated());
   }
 
   EarlierAttempts earlier(InsertScope insert, List<PartIds> ids) {
@@ -202,14 +203,15 @@ final class AddedIds {
   KnownIds.Sifted sift(
       InsertScope insert,
       List<PartName> written,
-      List<PartIds> ids,
+      List<PartIds> given,
       List<SplitClaim> claims,
       Repeats repeats) {
     return table.withIds(
         this::counts,
         stored -> {
           KnownIds known = seenBy(insert, stored);
-          KnownIds.Sifted sifted = known.sift(written, ids, claims);
+          KnownIds.Sifted sifted = known.sift(written, given, claims);
+          List<PartIds> ids = sifted.ids();
           List<PartName> holders = known.parts(ids);
           if (!insert.allowsPartial()
               && holders.stream().anyMatch(part -> changed.covering(part).isPresent())) {

@@ -98,20 +98,35 @@ public final class ReplicaStaging implements TableInsert.Commit {
       return alone.earlier(parts);
     }
     ReplicaIds znodes = new ReplicaIds(replica, asked.version(), false);
+    Map<String, String> staged = staged(znodes, parts);
+    return storage.protocol().tenures().during(tenure -> znodes.earlier(tenure, parts, staged));
+  }
+
+  @Override
+  public void requireWholeToken(List<PartIds> parts, boolean stored) {
+    ReplicaIds znodes = new ReplicaIds(replica, asked.version(), false);
+    if (znodes.mayBeHalfStored(parts)) {
+      Map<String, String> staged = staged(znodes, parts);
+      ReplicaWaits.during(
+          storage.protocol(),
+          tenure -> znodes.requireWholeTokens(tenure, List.of(parts), staged, stored));
+    }
+  }
+
+  /** The texts of those ids of some parts that the transaction has staged. */
+  private Map<String, String> staged(ReplicaIds znodes, List<PartIds> parts) {
     List<DedupIds.Ids> sought =
         parts.stream().map(part -> znodes.of(part, Optional.empty())).toList();
-    Map<String, String> staged =
-        scope
-            .transaction()
-            .write(
-                all -> {
-                  Map<String, String> found = new HashMap<>();
-                  for (DedupIds.Ids ids : sought) {
-                    found.putAll(all.replica(table).ids.find(ids));
-                  }
-                  return found;
-                });
-    return storage.protocol().tenures().during(tenure -> znodes.earlier(tenure, parts, staged));
+    return scope
+        .transaction()
+        .write(
+            all -> {
+              Map<String, String> found = new HashMap<>();
+              for (DedupIds.Ids ids : sought) {
+                found.putAll(all.replica(table).ids.find(ids));
+              }
+              return found;
+            });
   }
 
   @Override
@@ -128,9 +143,10 @@ public final class ReplicaStaging implements TableInsert.Commit {
   /** For each part, the texts of the ids that the table has. */
   static List<Map<String, String>> find(
       ReplicatedStorage storage, ReplicatedInsert asked, List<DedupIds.Ids> ids) {
-    return find(storage, asked, ids, List.of());
+    return find(storage, asked, new ArrayList<>(ids), List.of());
   }
 
+  /** Also replaces the stale ones among the given ids. */
   private static List<Map<String, String>> find(
       ReplicatedStorage storage,
       ReplicatedInsert asked,
@@ -140,7 +156,8 @@ public final class ReplicaStaging implements TableInsert.Commit {
         ? Collections.nCopies(ids.size(), Map.of())
         : ReplicaWaits.repeating(
             storage.protocol(),
-            () -> new InsertCommit(storage.protocol().tenures(), asked).find(ids, groups));
+            () ->
+                new InsertCommit(storage.protocol().tenures(), asked).find(ids, groups, ids::set));
   }
 
   /**
@@ -291,8 +308,9 @@ public final class ReplicaStaging implements TableInsert.Commit {
 
   private Found findGathered(PartIds part) {
     ReplicaIds znodes = new ReplicaIds(replica, asked.version(), async);
-    DedupIds.Ids own = znodes.of(part, Optional.empty());
-    Found found = new Found(own, find(storage, asked, List.of(own)).get(0));
+    List<DedupIds.Ids> own = new ArrayList<>(List.of(znodes.of(part, Optional.empty())));
+    Map<String, String> texts = find(storage, asked, own, List.of()).get(0);
+    Found found = new Found(own.get(0), texts);
     return async ? withoutOtherBlocks(znodes, part, found) : found;
   }
 
@@ -338,7 +356,8 @@ public final class ReplicaStaging implements TableInsert.Commit {
                   partition.get(),
                   writes.files.peekBlock(),
                   own,
-                  writes.nextSuffix(Optional.empty(), session.sessionId()));
+                  writes.nextSuffix(
+                      own.notes().values().stream().findFirst(), session.sessionId()));
               all.replicas.requireRoom(session.requestLimitBytes());
               writes.added.gather(builder);
               storage.state().resources().statistics().count(Event.INSERTED_ROWS, rows);

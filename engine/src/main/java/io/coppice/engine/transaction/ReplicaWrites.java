@@ -162,7 +162,10 @@ final class ReplicaWrites {
 
   /** Notes a part that the table has already, and the quorum that its insert has waited for. */
   void noteDuplicate(DedupIds.Ids found, Collection<String> texts, ReplicatedInsert waited) {
-    duplicates.computeIfAbsent(waited, any -> new ArrayList<>()).add(found);
+    // A later mutation does not make these ids stale for the transaction.
+    duplicates
+        .computeIfAbsent(waited, any -> new ArrayList<>())
+        .add(new DedupIds.Ids(found.written(), found.former()));
     for (PartName part : Replica.partNames(texts.stream().map(BlockNote::partIn).toList())) {
       repeated.add(part);
       if (held.storedParts().stream().map(Part::name).allMatch(part::disjoint)) {
