@@ -762,16 +762,15 @@ public final class PartitionCommands {
         .values()
         .forEach(parts -> uncovered(parts.keySet()).forEach(name -> found.add(parts.get(name))));
     found.sort(Comparator.comparing(directory -> detachedPart(table, directory)));
-    List<PartName> names = found.stream().map(one -> detachedPart(table, one)).toList();
+    // A part can have passed the version of a detached patch without its values.
+    Set<String> partitions =
+        found.stream().map(one -> detachedPart(table, one).partition()).collect(Collectors.toSet());
     for (String directory : detached(table, new PartitionId.All(), false)) {
       PartName part = detachedPart(table, directory);
       if (part.patch()
           && directory.equals(part.text())
-          && (isNeeded(part, names)
-              || (found.contains(directory)
-                  && names.stream()
-                      .noneMatch(
-                          one -> part.patchedPartition().equals(Optional.of(one.partition())))))) {
+          && (found.contains(directory)
+              || part.patchedPartition().filter(partitions::contains).isPresent())) {
         throw EngineException.of(
             ErrorCode.SUPPORT_IS_DISABLED,
             "nothing was attached: the patch part detached/%s holds a lightweight UPDATE that"
@@ -780,7 +779,7 @@ public final class PartitionCommands {
             directory);
       }
     }
-    found.removeIf(directory -> detachedPart(table, directory).patch());
+
     return found;
   }
 
