@@ -265,6 +265,14 @@ public abstract class FeedingInsert implements StorageInsert {
   /** Notes that the targets of a view know a block of several partitions only as a whole. */
   public void noteWhole(long block) {}
 
+  /**
+   * The partitions of a whole block that the table has from a different insert. Views have got
+   * those rows with that insert, and run over the others.
+   */
+  public Set<String> leaveOutKnown(GatheredBlock block) throws IOException {
+    return Set.of();
+  }
+
   /** The partitions of the parts that were written. */
   public Set<String> partitions() {
     return Set.of();

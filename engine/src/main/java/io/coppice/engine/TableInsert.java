@@ -68,6 +68,10 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
   private Committed committed = new Committed(List.of(), List.of(), 0);
   private Optional<PositionChange> position = Optional.empty();
   private final Set<Long> wholeBlocks = new HashSet<>();
+
+  /** The places of the parts whose rows the views have not got; see {@link #leaveOutKnown}. */
+  private final Set<Integer> leftOut = new HashSet<>();
+
   private boolean built;
 
   /** Whether the rows went to a group, and so must not be written from here. */
@@ -433,11 +437,11 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
     return byPartition;
   }
 
-  /** The places of a block's parts, in one partition or in all. */
+  /** The places of a block's parts that views have got, in one partition or in all. */
   private IntStream places(long block, Optional<String> partition) {
     List<PartIdentity> parts = builder.identities();
     return IntStream.range(0, parts.size())
-        .filter(i -> parts.get(i).block().number() == block)
+        .filter(i -> parts.get(i).block().number() == block && !leftOut.contains(i))
         .filter(i -> partition.map(parts.get(i).partition()::equals).orElse(true));
   }
 
@@ -497,6 +501,23 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
   @Override
   public void noteWhole(long block) {
     wholeBlocks.add(block);
+  }
+
+  @Internal
+  @Override
+  public Set<String> leaveOutKnown(GatheredBlock block) throws IOException {
+    if (token.isPresent() || commit.plain() || !wholeBlocks.contains(block.number())) {
+      return Set.of();
+    }
+    List<PartIdentity> parts = builder.identities();
+    int count = block.origin().orElseThrow().parts().size();
+    Set<Integer> known = commit.earlier(lastIds(count)).ofOthers();
+    if (known.size() == count) {
+      return Set.of(); // it may be a retry in another order, whose rows the views still lack
+    }
+    List<Integer> places = known.stream().map(i -> parts.size() - count + i).toList();
+    leftOut.addAll(places);
+    return places.stream().map(i -> parts.get(i).partition()).collect(Collectors.toSet());
   }
 
   @Internal
@@ -600,7 +621,8 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
     if (result.rows() > 0 && result.duplicateRows() > 0) {
       commit.requireWholeToken(ids, true);
     }
-    if (committed.parts().stream().anyMatch(Objects::isNull) && mayConflict()) {
+    if ((committed.parts().stream().anyMatch(Objects::isNull) || !leftOut.isEmpty())
+        && mayConflict()) {
       if (guarded) {
         throw new EngineException(
             ErrorCode.UNKNOWN_STATUS_OF_INSERT,
@@ -686,13 +708,16 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
 
   private EarlierAttempts requireNoConflict(List<PartIds> ids, boolean stored) {
     EarlierAttempts earlier = commit.earlier(ids);
-    if (earlier.conflicts()) {
+    if (earlier.conflicts() || !leftOut.containsAll(earlier.ofOthers())) {
       throw EngineException.of(
           ErrorCode.DUPLICATE_DATA_PART,
           "the table has some of the rows from a different insert, and a materialized view that needs whole blocks would count them again; %s",
           stored
               ? "the table has stored the other rows, but its views lack them"
               : "nothing was stored. Repeat that insert unchanged and send new rows separately, or set deduplicate_insert = 'disable' to store all rows again");
+    }
+    if (!earlier.ofOthers().containsAll(leftOut)) {
+      throw PartIds.overtaken();
     }
     return earlier;
   }

@@ -212,13 +212,7 @@ class ViewsOfPartitionsTest {
     String counts = "SELECT (SELECT count() FROM t), count() FROM u";
     insertRows(block);
     insertRows("VALUES (6)");
-    for (String rows :
-        List.of(
-            block + ", (7)",
-            "VALUES (1)",
-            "VALUES (1), (7)",
-            "VALUES (5), (4), (3), (2), (1)",
-            "VALUES (6), (7), (8), (9), (10)")) {
+    for (String rows : List.of("VALUES (1)", "VALUES (5), (4), (3), (2), (1)")) {
       assertThatThrownBy(() -> insertRows(rows))
           .as(rows)
           .hasMessageContaining("deduplicate_insert = 'disable'");
@@ -239,6 +233,15 @@ class ViewsOfPartitionsTest {
     run("TRUNCATE TABLE t", "TRUNCATE TABLE u");
     insertRows(block + ", (7)");
     assertThat(value(counts)).isEqualTo("6\t6");
+
+    // A sliding window gives the view only its new partitions.
+    insertRows("VALUES (6)");
+    for (int attempt = 0; attempt < 2; attempt++) {
+      insertRows("VALUES (4), (5), (6), (7), (8), (9)");
+      insertRows("VALUES (6), (7), (8), (9), (10)");
+      insertRows(block + ", (7)");
+      assertThat(value(counts)).isEqualTo("10\t10");
+    }
   }
 
   @ParameterizedTest

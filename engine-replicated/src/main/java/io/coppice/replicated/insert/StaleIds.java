@@ -82,7 +82,7 @@ public final class StaleIds {
    * The zxid of the insert's oldest own id. A later mutation does not count: the first attempt was
    * rightly dropped by an id that is stale by now.
    */
-  private static long firstAttempt(List<DedupIds.Ids> parts, Map<String, Znode> found) {
+  public static long firstAttempt(List<DedupIds.Ids> parts, Map<String, Znode> found) {
     long zxid = Long.MAX_VALUE;
     for (DedupIds.Ids ids : parts) {
       for (Znode id : ids.all().stream().filter(found::containsKey).map(found::get).toList()) {

@@ -178,7 +178,13 @@ final class Inserts {
     int blockRows =
         change.get("blockRows").isEmpty() ? rows.size() : change.get("blockRows").charAt(0) - '0';
     boolean repeated = table.ids.values().stream().anyMatch(use -> use.insert().equals(insert));
-    boolean byPartition = table.replicated() && !change.sets("async_insert");
+    // An asynchronous insert is known by its whole block, unless its first attempt has fed a view.
+    boolean gathered =
+        change.sets("async_insert")
+            && (repeated
+                ? table.ids.keySet().stream().anyMatch(id -> id.identity().equals(insert))
+                : !feedsView(change.state(), change.get("table")));
+    boolean byPartition = table.replicated() && !gathered;
     for (int from = 0; from < rows.size(); from += blockRows) {
       List<Map<String, Long>> block = rows.subList(from, Math.min(rows.size(), from + blockRows));
       for (List<Map<String, Long>> piece : pieces(change, block)) {
@@ -318,11 +324,12 @@ final class Inserts {
         || change.either();
   }
 
-  /** A part that a DELETE or a TTL has emptied may lose its ids. */
+  /** A part that a DELETE or a TTL has emptied may lose its ids, although its rows are back. */
   private static boolean isCertain(ModelTable table, InsertId.Use use) {
     return use.certain()
         && !(use.disturbed()
-            && table.mayLack(row -> row.active() && use.serials().contains(row.serial())));
+            && ((!table.replicated() && table.hasCopies())
+                || table.mayLack(row -> row.active() && use.serials().contains(row.serial()))));
   }
 
   // Producers

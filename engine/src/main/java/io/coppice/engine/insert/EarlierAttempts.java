@@ -1,5 +1,7 @@
 package io.coppice.engine.insert;
 
+import java.util.Set;
+
 /**
  * What a table says about a block before its commit.
  *
@@ -7,9 +9,16 @@ package io.coppice.engine.insert;
  * @param byFormerIds whether it knows the block by its former ids, or will write these
  * @param isCertain whether the table could look for all ids
  * @param conflicts whether it has some parts from another block, and a view would count them again
+ * @param ofOthers the places of such parts that views can leave out instead, because a different
+ *     insert stored them before the first attempt of this one
  */
 public record EarlierAttempts(
-    boolean hasRows, boolean byFormerIds, boolean isCertain, boolean conflicts) {
+    boolean hasRows,
+    boolean byFormerIds,
+    boolean isCertain,
+    boolean conflicts,
+    Set<Integer> ofOthers) {
   /** The answer of a table that cannot tell. */
-  public static final EarlierAttempts UNKNOWN = new EarlierAttempts(false, true, false, false);
+  public static final EarlierAttempts UNKNOWN =
+      new EarlierAttempts(false, true, false, false, Set.of());
 }

@@ -198,7 +198,8 @@ public record KnownIds(
         ids.stream().flatMap(this::holders).findAny().isPresent(),
         ids.stream().anyMatch(part -> find(part.former()).isPresent()),
         true,
-        false);
+        false,
+        Set.of());
   }
 
   /** What the log is to remember of a part. */

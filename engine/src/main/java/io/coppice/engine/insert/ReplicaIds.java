@@ -2,6 +2,7 @@ package io.coppice.engine.insert;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.coordination.Znode;
 import io.coppice.engine.TableInsert;
 import io.coppice.parts.sent.SplitClaim;
 import io.coppice.parts.write.WrittenPart;
@@ -18,6 +19,7 @@ import io.coppice.replicated.znode.PartHeader;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -201,28 +203,36 @@ public final class ReplicaIds {
             || known.keySet().stream().anyMatch(CompanionIds::isCompanion);
     // The ids that come from files were not asked for.
     boolean certain = byIdentity && !replica.shard().hasOldIds();
+    boolean conflicts = parts.stream().anyMatch(part -> conflicts(part, known));
+    Set<Integer> ofOthers = new HashSet<>();
+    if (conflicts && !parts.get(0).hasToken()) {
+      conflicts = false;
+      List<DedupIds.Ids> live =
+          new StaleIds(tenure)
+              .pass(parts.stream().map(part -> of(part, Optional.empty())).toList());
+      Map<String, Znode> found =
+          DroppedIds.readLive(
+              tenure, live.stream().flatMap(ids -> ids.all().stream()).distinct().toList());
+      long firstAttempt = StaleIds.firstAttempt(live, found);
+      for (int i = 0; i < parts.size(); i++) {
+        Map<String, String> texts = new HashMap<>();
+        boolean older = true;
+        for (String id : live.get(i).all().stream().filter(found::containsKey).toList()) {
+          texts.put(StaleIds.first(id), found.get(id).text());
+          older &= found.get(id).createdZxid() < firstAttempt;
+        }
+        if (conflicts(parts.get(i), texts)) {
+          conflicts |= !older;
+          ofOthers.add(i);
+        }
+      }
+    }
     return new EarlierAttempts(
         !known.isEmpty(),
         former || (known.isEmpty() && !byIdentity),
         certain,
-        parts.stream().anyMatch(part -> conflicts(part, known))
-            && conflictsBesideStaleIds(tenure, parts, known));
-  }
-
-  private boolean conflictsBesideStaleIds(
-      Tenure tenure, List<PartIds> parts, Map<String, String> known) {
-    List<DedupIds.Ids> before = parts.stream().map(part -> of(part, Optional.empty())).toList();
-    List<DedupIds.Ids> after = new StaleIds(tenure).pass(before);
-    Map<String, String> live = new HashMap<>(known);
-    for (int i = 0; i < parts.size(); i++) {
-      List<String> ids = after.get(i).all();
-      before.get(i).all().stream().filter(id -> !ids.contains(id)).forEach(live::remove);
-      if (!after.get(i).equals(before.get(i))) {
-        DroppedIds.readLive(tenure, ids)
-            .forEach((id, node) -> live.put(StaleIds.first(id), node.text()));
-      }
-    }
-    return parts.stream().anyMatch(part -> conflicts(part, live));
+        conflicts,
+        conflicts ? Set.of() : ofOthers);
   }
 
   /** Whether a different insert could make the table drop only some of these parts of a token. */

@@ -156,9 +156,16 @@ public final class ViewFeed implements GatheredBlock.Observer {
     }
   }
 
-  /** Rows of the source, and how each view gets them. */
+  /**
+   * Rows of the source, and how each view gets them.
+   *
+   * @param fresh the rows that stand for the whole block, if views have the others already
+   */
   private record Block(
-      VectorSchemaRoot rows, long number, Map<Branch, List<ViewInputs.Input>> inputs) {}
+      VectorSchemaRoot rows,
+      long number,
+      Map<Branch, List<ViewInputs.Input>> inputs,
+      Optional<int[]> fresh) {}
 
   /** An insert into the target of a view, begun for a block of this feed's source. */
   private record Delivery(
@@ -368,6 +375,7 @@ public final class ViewFeed implements GatheredBlock.Observer {
     VectorSchemaRoot rows = gathered.rows();
     blockValues = Math.max(blockValues, (long) rows.getRowCount() * rows.getFieldVectors().size());
     blockBytes = Math.max(blockBytes, BatchCopy.sizeBytes(rows));
+    Optional<int[]> fresh;
     try (Cancellation.Binding bound = cancellation.bind()) {
       if (gathered.number() == 0) {
         source.settleToken(gathered);
@@ -375,19 +383,23 @@ public final class ViewFeed implements GatheredBlock.Observer {
       for (Branch branch : branches) {
         inputs.put(branch, divided.of(branch.view));
       }
+      Set<String> known = source.leaveOutKnown(gathered);
+      inputs.replaceAll((branch, all) -> ViewInputs.without(known, all));
+      fresh = divided.rowsWithout(known);
       if (source.token().isPresent()
           && options.checksBlocks()
           && inputs.values().stream().anyMatch(some -> !some.contains(ViewInputs.UNKNOWN))) {
         source.noteNumbered(gathered, table.definition());
       }
-      run(new Block(rows, gathered.number(), inputs), false);
+      run(new Block(rows, gathered.number(), inputs, fresh), false);
     }
     if (branches.stream().anyMatch(branch -> branch.late)) {
       held.add(
           new Block(
               BatchCopy.of(gathered.rows(), table.context().resources().allocator()),
               gathered.number(),
-              inputs));
+              inputs,
+              fresh));
     }
   }
 
@@ -450,12 +462,13 @@ public final class ViewFeed implements GatheredBlock.Observer {
 
   private void run(Branch branch, Block block) throws IOException {
     for (ViewInputs.Input input : block.inputs().get(branch)) {
-      if (input.rows().isEmpty()) {
+      Optional<int[]> chosen = input.rows().or(block::fresh);
+      if (chosen.isEmpty()) {
         run(branch, block.rows(), block.number(), input);
         continue;
       }
       try (VectorSchemaRoot some =
-          BatchCopy.of(block.rows(), input.rows().get(), table.context().resources().allocator())) {
+          BatchCopy.of(block.rows(), chosen.get(), table.context().resources().allocator())) {
         run(branch, some, block.number(), input);
       }
     }

@@ -16,6 +16,7 @@ import io.coppice.parts.write.GatheredBlock;
 import io.coppice.parts.write.PartIdentity;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -29,8 +30,9 @@ import java.util.Set;
  * <p>A view runs once for a block that is new to its source, and each part of a target gets an id
  * for each partition. A retry runs it for each partition. Where the targets cannot take so many
  * ids, the {@link Division} decides: all attempts are divided if that stores the same rows, and
- * otherwise the targets know only the whole block. The source then refuses a different block that
- * shares a partition's rows with it. Confined to one thread, and valid while the block is observed.
+ * otherwise the targets know only the whole block. A different block that shares a partition's rows
+ * with it then gives the views only its other rows. Confined to one thread, and valid while the
+ * block is observed.
  */
 final class ViewInputs {
   /** Bounds the ids in one transaction of the coordinator. */
@@ -183,6 +185,32 @@ final class ViewInputs {
               .orWhole(former));
     }
     return inputs;
+  }
+
+  /** The inputs of a view without those for some partitions. */
+  static List<Input> without(Set<String> partitions, List<Input> inputs) {
+    List<Input> left = new ArrayList<>();
+    for (Input input : inputs) {
+      if (input.partitions().stream().flatMap(Optional::stream).noneMatch(partitions::contains)) {
+        left.add(input);
+      } else if (input.rows().isEmpty()) {
+        throw PartIds.overtaken(); // the block was new when its partitions were joined
+      }
+    }
+    return left;
+  }
+
+  /** The rows of the block outside some partitions; empty for all rows. */
+  Optional<int[]> rowsWithout(Set<String> partitions) {
+    if (partitions.isEmpty()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        origin().partitions().entrySet().stream()
+            .filter(partition -> !partitions.contains(partition.getKey()))
+            .flatMapToInt(partition -> Arrays.stream(partition.getValue()))
+            .sorted()
+            .toArray());
   }
 
   /** The holders tell equal values apart. The former hash changes with ADD COLUMN. */
