@@ -2,11 +2,14 @@ package io.coppice.merge.mutate;
 
 import io.coppice.base.disk.Disk;
 import io.coppice.base.error.Closing;
+import io.coppice.language.expression.Expression;
 import io.coppice.language.statement.CreateTable;
+import io.coppice.language.type.DataType;
 import io.coppice.merge.run.Expiring;
 import io.coppice.merge.run.MergedBlock;
 import io.coppice.merge.run.PartExpiry;
 import io.coppice.parts.column.SharedDictionaries;
+import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.format.PartitionFile;
 import io.coppice.parts.format.SerializationFile;
@@ -52,6 +55,7 @@ final class WholePart implements PartMaker {
   private final List<ColumnDefinition> columns;
   private final Set<String> names = new LinkedHashSet<>();
   private final Optional<Expiring> expiring;
+  private final Optional<RowStep> unmasking;
   private final BatchStream rows;
   private final RowRanges range;
   private final PartAppender to;
@@ -74,6 +78,7 @@ final class WholePart implements PartMaker {
     this.plan = plan;
     this.table = table;
     this.allocator = allocator;
+    this.unmasking = unmasking(source.part(), plan, definition);
     this.rows = rows;
     this.to = to;
     this.columns = definition.columns();
@@ -113,11 +118,13 @@ final class WholePart implements PartMaker {
     Set<String> read = new LinkedHashSet<>();
     definition.columns().forEach(c -> read.add(c.name()));
     read.addAll(plan.inputs());
+    Optional<RowStep> unmasking = unmasking(part, plan, definition);
+    unmasking.ifPresent(step -> read.addAll(step.columns()));
     BatchStream rows =
         Scan.of(part)
             .table(table)
             .in(surroundings)
-            .deleted(!plan.fewer())
+            .deleted(!plan.fewer() || unmasking.isPresent())
             .stepping(true)
             .batchRows(1) // whole granules, of which there is at least one
             .columns(List.copyOf(read))
@@ -149,6 +156,26 @@ final class WholePart implements PartMaker {
     List<ColumnDefinition> columns = new ArrayList<>(ofPart.columns());
     table.columns().stream().filter(column -> !column.stored()).forEach(columns::add);
     return ofPart.with(columns, ofPart.indexes());
+  }
+
+  /**
+   * The step that removes marked rows, where the scan must keep them. Their values stay in the
+   * dictionaries of a block, whose size decides where ClickHouse ends a granule.
+   */
+  private static Optional<RowStep> unmasking(
+      LoadedPart part, MutationPlan plan, TableDefinition table) {
+    if (!plan.fewer()
+        || !part.holds(VirtualColumns.ROW_EXISTS)
+        || table.columns().stream()
+            .noneMatch(one -> one.type().contains(DataType.LowCardinalityType.class::isInstance))) {
+      return Optional.empty();
+    }
+    ColumnDefinition mask = VirtualColumns.stored(VirtualColumns.ROW_EXISTS);
+    return Optional.of(
+        new RowStep.Delete(
+            ExpressionCompiler.of(Map.of(mask.name(), mask.type()))
+                .compile(
+                    Expression.FunctionCall.of("not", Expression.Identifier.of(mask.name())))));
   }
 
   /** The table as the new part has it. */
@@ -239,6 +266,7 @@ final class WholePart implements PartMaker {
     }
     rowsRead = rows.report().rowsRead();
     try (RowBlock block = new RowBlock(rows.batch(), allocator)) {
+      unmasking.ifPresent(block::apply);
       plan.steps().forEach(block::apply);
       if (block.rows() > 0) {
         List<FieldVector> vectors = block.columns(names);

@@ -268,7 +268,7 @@ class MutationPeerTest {
   @Tag("kept")
   @Test
   void dictionariesAfterADeleteAndValuesUnderNullAreThoseOfTheEngine() throws Exception {
-    compareRandomTables(60058, 60059, 60100, 280021, 280105);
+    compareRandomTables(60058, 60059, 60100, 280021, 280105, 420038);
     assertThat(orderedOtherwise).as("if this is 0, remove hasVirtualsInOtherOrder").isEqualTo(2);
   }
 
