@@ -183,6 +183,10 @@
     </dependency>
     <dependency>
       <groupId>io.coppice</groupId>
+      <artifactId>engine-expression</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.coppice</groupId>
       <artifactId>engine-parquet</artifactId>
       <scope>test</scope>
     </dependency>

@@ -376,7 +376,8 @@ class InsertIdentityTest {
       run("ALTER TABLE s2.t DROP CONSTRAINT closed");
     } else if (retry == Retry.WITHIN_ANOTHER_INSERT
         && kind == Default.CONSTANT
-        && (hasToken || route == Route.REPLICATED || route == Route.VIEW_TO_SHARDS)) {
+        && !hasToken
+        && (route == Route.REPLICATED || route == Route.VIEW_TO_SHARDS)) {
       send(format, 4, some, token);
       send(format, 8, some, token);
     } else {
@@ -385,6 +386,24 @@ class InsertIdentityTest {
     send(format, 8, some, token);
     rowCount += 8;
     expect(rowCount, List.of(retry, format, some, token).toString());
+  }
+
+  /** The table cannot tell whether the first partition has the same rows, because of the token. */
+  @ParameterizedTest
+  @Tag("extended")
+  @EnumSource(Route.class)
+  void aTokenIsRefusedWithFurtherPartitions(Route chosen) throws IOException {
+    views = true;
+    create(chosen, "k UInt64, p UInt64, d UInt64 DEFAULT 7", "p", "k");
+    send("CSV", 4, false, Optional.of("a"));
+    assertThatThrownBy(
+            () -> {
+              send("CSV", 8, false, Optional.of("a"));
+              run("SYSTEM FLUSH DISTRIBUTED every");
+            })
+        .hasMessageContaining("rows for other partitions");
+    assertThat(value("SELECT count()" + all("t"))).isEqualTo("4");
+    assertThat(value("SELECT count()" + all("copy"))).isEqualTo("4");
   }
 
   @Test

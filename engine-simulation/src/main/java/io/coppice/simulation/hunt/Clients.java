@@ -85,6 +85,7 @@ final class Clients {
     }
     Batch batch = new Batch(List.copyOf(rows.values()), token ? "b" + batches.size() : "");
     batches.add(batch);
+    ledger.newInsert(batch.rows());
     return batch;
   }
 
@@ -296,11 +297,13 @@ final class Clients {
     Deed detach = ledger.begin(Kind.DROP, inside);
     if (carryOut(detach, replica, "ALTER TABLE t DETACH PARTITION " + partition)) {
       cast.pause(1);
-      // A replica that was lost meanwhile has set its parts aside under other names.
+      // A replica that lacked parts at the DETACH refuses. One that was lost meanwhile has set its
+      // parts aside under other names.
       if (carryOut(
               ledger.begin(Kind.ATTACH, inside),
               replica,
-              "ALTER TABLE t ATTACH PARTITION " + partition)
+              "ALTER TABLE t ATTACH PARTITION " + partition,
+              ErrorCode.NO_SUCH_DATA_PART)
           && cast.world.hits(Probe.REPLICA_MARKED_LOST) == 0) {
         detach.carries(there);
       }

@@ -25,6 +25,7 @@ final class Ledger {
   private final TimeSource time;
   private final List<Row> rows = new ArrayList<>();
   private final List<Deed> deeds = new ArrayList<>();
+  private final Set<List<Row>> inserts = new HashSet<>();
 
   record Row(int partition, int id) {
     static Row parse(String line) {
@@ -102,6 +103,18 @@ final class Ledger {
     Row row = new Row(partition, rows.size());
     rows.add(row);
     return row;
+  }
+
+  /** Notes a new insert. Its retries are not noted. */
+  void newInsert(List<Row> sent) {
+    inserts.add(sent);
+  }
+
+  /** After a mutation, the id of a row drops only the retries of its own insert. */
+  private long maxCopies(Row row) {
+    return count(Kind.DELETE) + count(Kind.UPDATE) == 0
+        ? 1
+        : Math.max(1, inserts.stream().filter(sent -> sent.contains(row)).count());
   }
 
   Deed begin(Kind kind, Predicate<Row> about) {
@@ -189,7 +202,7 @@ final class Ledger {
       Check.invariant(inU > 0 || !copied, "lost in a replacement: %s", row);
     }
     if (of(row, Kind.ATTACH).isEmpty()) {
-      Check.invariant(inT <= 1, "doubled: %s", row);
+      Check.invariant(inT <= maxCopies(row), "doubled: %s", row);
       Check.invariant(
           inT == 0
               || of(row, Kind.DROP, Kind.MOVE, Kind.DELETE).stream()
@@ -197,7 +210,7 @@ final class Ledger {
           "back from the dead: %s",
           row);
     }
-    Check.invariant(inU <= (replaces.isEmpty() ? moves.size() : 1), "doubled in u: %s", row);
+    Check.invariant(inU <= (replaces.isEmpty() ? moves.size() : 1) * maxCopies(row), "doubled in u: %s", row);
     Check.invariant(
         inT + (moves.isEmpty() ? 0 : inU) <= sends.size(), "more copies than were sent: %s", row);
   }

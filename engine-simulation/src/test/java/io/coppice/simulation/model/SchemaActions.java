@@ -135,6 +135,7 @@ final class SchemaActions {
                 .noneMatch(other -> table.schema.reads(other, column)),
         "a default reads the column");
     table.alter(table.schema.without(column), row -> row.without(column));
+    table.changeIds(id -> true, InsertId.Use::asDisturbed);
   }
 
   private static void rename(Change change) {

@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.function.UnaryOperator;
+import java.util.HashSet;
 import java.util.stream.Stream;
 
 /** The cluster {@code grid}: the shards of machines a and b, of c and d, and of e. Each has t. */
@@ -25,6 +26,7 @@ final class MoveWorld implements AutoCloseable {
 
   final SimWorld world;
   final List<SimReplica> machines = new ArrayList<>();
+  private final Set<SimReplica> starting = new HashSet<>();
 
   MoveWorld(long seed, UnaryOperator<Coordinator> sessions) {
     world = new SimWorld(seed);
@@ -66,8 +68,15 @@ final class MoveWorld implements AutoCloseable {
   }
 
   void restart(SimReplica machine) {
+    starting.add(machine);
     machine.start();
     startWorker(machine);
+    starting.remove(machine);
+  }
+
+  /** Whether a machine has yet to start its DDL worker. A server takes no client until then. */
+  boolean isStarting(SimReplica machine) {
+    return starting.contains(machine);
   }
 
   SimReplica machine(String name) {
