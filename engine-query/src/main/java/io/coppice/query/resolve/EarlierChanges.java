@@ -79,6 +79,9 @@ public final class EarlierChanges {
   private static Predicate<Footprint> changesResult(
       Statement statement, TableVersion table, List<TableVersion> read) {
     String text = statement.text();
+    if (text.matches("(?s).*\\b_(part|block)_?.*")) {
+      return any -> true; // each mutation renames the parts
+    }
     boolean all =
         text.matches("(?s).*(\\*|COLUMNS\\(|\\bFINAL\\b|IN (?!\\()).*")
             || !read.stream().allMatch(one -> one.storage() instanceof AbstractMergeTreeStorage);

@@ -201,7 +201,7 @@ class RepeatedMergesTest {
 
   @ParameterizedTest
   @CsvSource({
-    "MergeTree, MODIFY COLUMN c DEFAULT 2, true",
+    "MergeTree, MODIFY COLUMN c DEFAULT 2, false", // the merge begins again
     "SummingMergeTree, ADD COLUMN e Int8 DEFAULT 1, true",
     "MergeTree, ADD COLUMN e Int8 DEFAULT 1, false"
   })
@@ -218,6 +218,7 @@ class RepeatedMergesTest {
       commitConflicts();
     } else {
       own.update("COMMIT");
+      assertThat(world.sql("SELECT DISTINCT c FROM t")).isEqualTo(alter.endsWith("2") ? "2" : "1");
     }
   }
 

@@ -592,14 +592,12 @@ class TransactionsTest {
     run(own, WITH_IDS + ("; " + FILL).repeat(12));
     String pending = "ALTER TABLE u UPDATE v = 1 WHERE 1 SETTINGS mutations_sync = 0";
     String later = DISTINCT + " SETTINGS lightweight_deletes_sync = 0";
-    fails(pending + "; " + later, ErrorCode.ABORTED);
-    // A statement that counts its rows finishes the earlier mutations after its subquery.
-    for (String sql : List.of(DISTINCT, DISTINCT.replace("DELETE FROM u", "UPDATE u SET v = 2"))) {
+    // A subquery that reads the places of rows waits for every earlier mutation.
+    for (String sql : List.of(DISTINCT.replace("DELETE FROM u", "UPDATE u SET v = 2"), DISTINCT)) {
       run(own, pending);
-      assertThatThrownBy(() -> own.update(sql + " AND _part != 'all_1_1_0'"))
-          .hasMessageContaining("after the subquery");
+      assertThat(own.update(sql + " AND k = 3")).isEqualTo(11);
     }
-    run(own, later);
+    run(own, pending + "; " + later);
     assertThat(engine.table("u").storage().merges().next(true)).isEmpty();
     run(own, "OPTIMIZE TABLE u FINAL; DELETE FROM u WHERE k = 9");
     assertThat(run(own, KEYS)).isEqualTo("[0,1,2,3]");
@@ -759,11 +757,13 @@ class TransactionsTest {
   void noColumnHidesAVirtualOneFromAPendingMutation(String change) throws IOException {
     String delete = "ALTER TABLE u DELETE WHERE _part_offset = 0";
     run(own, WITH_IDS + "; " + FILL);
-    fails(delete + ", " + change, ErrorCode.BAD_ARGUMENTS);
     run(own, delete + " SETTINGS mutations_sync = 0");
     fails("ALTER TABLE u " + change, ErrorCode.BAD_ARGUMENTS);
     run(own, "OPTIMIZE TABLE u FINAL; ALTER TABLE u " + change);
     assertThat(run(own, KEYS)).isEqualTo("[0,1,2,3]");
+
+    run(own, "DROP TABLE u; " + WITH_IDS + "; " + FILL + "; " + delete + ", " + change);
+    assertThat(run(own, KEYS)).as("in one statement").isEqualTo("[0,1,2,3]");
   }
 
   @Test

@@ -210,7 +210,8 @@ final class Ledger {
           "back from the dead: %s",
           row);
     }
-    Check.invariant(inU <= (replaces.isEmpty() ? moves.size() : 1) * maxCopies(row), "doubled in u: %s", row);
+    Check.invariant(
+        inU <= (replaces.isEmpty() ? moves.size() : 1) * maxCopies(row), "doubled in u: %s", row);
     Check.invariant(
         inT + (moves.isEmpty() ? 0 : inU) <= sends.size(), "more copies than were sent: %s", row);
   }

@@ -207,12 +207,11 @@ final class MoveRun {
   private void mutate() {
     SimReplica machine = anyMachine();
     if (!grid.isStarting(machine)) {
-    unlessAway(
-        () ->
-            machine
-                .sql(
-                    "ALTER TABLE t ON CLUSTER grid UPDATE v = v + 1 WHERE k < %s SETTINGS distributed_ddl_task_timeout = 0"
-                        .formatted(FIRST_ROWS)));
+      unlessAway(
+          () ->
+              machine.sql(
+                  "ALTER TABLE t ON CLUSTER grid UPDATE v = v + 1 WHERE k < %s SETTINGS distributed_ddl_task_timeout = 0"
+                      .formatted(FIRST_ROWS)));
     }
   }
 

@@ -12,10 +12,10 @@ import io.coppice.simulation.SimReplica;
 import io.coppice.simulation.SimWorld;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.UnaryOperator;
-import java.util.HashSet;
 import java.util.stream.Stream;
 
 /** The cluster {@code grid}: the shards of machines a and b, of c and d, and of e. Each has t. */

@@ -3,6 +3,7 @@ package io.coppice.engine.table;
 import io.coppice.base.disk.Disk;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Parser;
+import io.coppice.language.setting.TableKeys;
 import io.coppice.language.statement.Alter.Command;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.parts.name.PartName;
@@ -26,7 +27,12 @@ import java.util.stream.Collectors;
 record FrozenPart(String name, String position, List<Command> pending, CreateTable create) {
   static FrozenPart of(PartName name, String position, List<Command> pending, CreateTable create) {
     Map<String, Literal> settings = new LinkedHashMap<>(create.settings());
-    settings.keySet().removeAll(List.of("disk", "storage_policy")); // another server lacks those
+    settings
+        .keySet()
+        .removeAll(
+            List.of(
+                TableKeys.DISK.name(),
+                TableKeys.STORAGE_POLICY.name())); // another server lacks those
     return new FrozenPart(name.text(), position, pending, create.with(settings));
   }
 
