@@ -60,7 +60,16 @@ public final class Detaching {
       detachedFirstBy(part, drops)
           .ifPresent(own -> byEntry.computeIfAbsent(own, any -> new ArrayList<>()).add(part));
     }
-    for (Map.Entry<PartName, List<PartName>> one : byEntry.entrySet()) {
+    take(byEntry);
+  }
+
+  /** Detaches those parts of a clone that a missed DETACH has found on no other replica. */
+  public void missed(List<PartName> parts) throws IOException {
+    take(DetachRecord.onlyCopies(tenure, parts));
+  }
+
+  private void take(Map<PartName, List<PartName>> byRange) throws IOException {
+    for (Map.Entry<PartName, List<PartName>> one : byRange.entrySet()) {
       copy(one.getValue(), one.getKey());
       replica.parts().replace(List.of(), one.getValue());
       for (PartName part : one.getValue()) {

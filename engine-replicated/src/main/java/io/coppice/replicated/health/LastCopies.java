@@ -24,8 +24,9 @@ import java.util.TreeSet;
 
 /**
  * The parts of one replica with rows that the other replicas await and cannot get from each other.
- * The last replica of a table has none, because nobody awaits them. Nor has a replica of a shared
- * table, whose parts are in the bucket. Immutable.
+ * If all others are lost, they also need this replica's queue and log pointer to clone. The last
+ * replica of a table has none, because nobody awaits them. Nor has a replica of a shared table,
+ * whose parts are in the bucket. Immutable.
  *
  * @param others the replicas that stay
  */
@@ -44,7 +45,7 @@ public record LastCopies(List<PartName> parts, List<Peer> others) {
         staying(session, peers.stream().filter(peer -> !peer.equals(own.get())).toList());
     List<PartName> parts =
         VirtualParts.of(Peer.parts(session, List.of(own.get())).get(own.get())).names();
-    if (others.isEmpty()) {
+    if (others.isEmpty() || (own.get().lost() && parts.isEmpty())) {
       return NONE;
     }
     // An inactive replica may be dead, so its znodes prove nothing for a replica that awaits a
@@ -140,6 +141,11 @@ public record LastCopies(List<PartName> parts, List<Peer> others) {
     return missing;
   }
 
+  /** Whether the other replicas need nothing of this one. */
+  public boolean isEmpty() {
+    return parts.isEmpty() && (others.isEmpty() || !others.stream().allMatch(Peer::lost));
+  }
+
   /** Whether a replica that stays is active, so that it may fetch the parts soon. */
   public boolean mayBeFetched() {
     return others.stream().anyMatch(Peer::active);
@@ -149,9 +155,11 @@ public record LastCopies(List<PartName> parts, List<Peer> others) {
   public String text() {
     return "%s that the replicas %s lack"
         .formatted(
-            parts.size() == 1
-                ? "the part " + parts.get(0)
-                : parts.size() + " parts, such as " + parts.get(0) + ",",
+            parts.isEmpty()
+                ? "the only current state of the table"
+                : parts.size() == 1
+                    ? "the part " + parts.get(0)
+                    : parts.size() + " parts, such as " + parts.get(0) + ",",
             others.stream().map(Peer::name).toList());
   }
 

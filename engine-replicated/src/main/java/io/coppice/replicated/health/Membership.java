@@ -19,6 +19,7 @@ import io.coppice.replicated.shared.DroppedObjects;
 import io.coppice.replicated.znode.ReplicaMark;
 import io.coppice.replicated.znode.TableSchema;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -267,7 +268,7 @@ public final class Membership {
     }
     if (session.get(paths.shared().root()).isEmpty()) {
       LastCopies copies = LastCopies.of(session, paths, name);
-      if (!copies.parts().isEmpty()) {
+      if (!copies.isEmpty()) {
         throw LastCopies.refusal(
             "can't drop replica %s: it has %s. Start it until they have fetched"
                 .formatted(replica.root(), copies.text()));
@@ -294,7 +295,7 @@ public final class Membership {
     }
     Peer staying =
         LastCopies.staying(session, others).stream()
-            .findFirst()
+            .min(Comparator.comparing(Peer::lost))
             .orElseThrow(
                 () ->
                     LastCopies.refusal(
@@ -303,7 +304,9 @@ public final class Membership {
                                 paths.replica(name).root(),
                                 others.stream().map(Peer::name).toList())));
     return List.of(
-        Op.check(staying.paths().host(), Op.ANY), Op.checkAbsent(staying.paths().leaving()));
+        Op.check(staying.paths().host(), Op.ANY),
+        Op.check(staying.paths().lost(), staying.lostVersion()),
+        Op.checkAbsent(staying.paths().leaving()));
   }
 
   private static void requireValid(String name) {

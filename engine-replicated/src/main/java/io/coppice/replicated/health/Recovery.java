@@ -16,6 +16,7 @@ import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSet;
 import io.coppice.parts.set.PartState;
+import io.coppice.replicated.execute.Detaching;
 import io.coppice.replicated.execute.Downloads;
 import io.coppice.replicated.insert.DedupIds;
 import io.coppice.replicated.insert.DroppedIds;
@@ -504,6 +505,11 @@ public final class Recovery {
    */
   private void dropWhatIsGone(Optional<Peer> model) throws IOException {
     VirtualParts awaited = awaited();
+    new Detaching(tenure)
+        .missed(
+            registry.registered().stream()
+                .filter(part -> active(part) && awaited.holding(part).isEmpty())
+                .toList());
     List<PartName> gone = new ArrayList<>();
     for (PartName part : registry.registered()) {
       if (awaited.holding(part).isEmpty() || (model.isPresent() && differs(model.get(), part))) {

@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -115,18 +116,56 @@ public final class DetachRecord {
         .of(AttachedBlocks.NODE + "/" + origin + "/" + COPIES + tenure.replica().name());
   }
 
-  /** What an ATTACH of some partitions would leave out on this replica, for each DETACH. */
-  public static List<Gap> gaps(Tenure tenure, Predicate<PartName> selected) throws IOException {
+  /**
+   * Finds the parts of a clone that a missed DETACH has taken, and whose rows no other replica has
+   * detached. Returns them by the range of that DETACH.
+   */
+  public static Map<PartName, List<PartName>> onlyCopies(Tenure tenure, List<PartName> parts) {
+    Map<PartName, List<PartName>> byRange = new LinkedHashMap<>();
+    origins(tenure, range -> parts.stream().anyMatch(part -> VirtualParts.holds(range, part)))
+        .forEach(
+            (origin, node) -> {
+              List<PartName> recorded = parts(node);
+              AttachedBlocks attached = new AttachedBlocks(tenure, origin);
+              List<PartName> elsewhere =
+                  AttachedBlocks.otherRecorders(tenure).stream()
+                      .flatMap(other -> attached.copiesOf(other).orElse(List.of()).stream())
+                      .toList();
+              List<PartName> missing =
+                  without(recorded, elsewhere).stream()
+                      .filter(part -> attached.overlapping(part).isEmpty())
+                      .toList();
+              for (PartName part : parts) {
+                // A part that the table had replaced may have rows that were deleted.
+                if (missing.stream().anyMatch(one -> !one.disjoint(part))
+                    && recorded.stream().noneMatch(one -> !one.equals(part) && one.covers(part))) {
+                  byRange
+                      .computeIfAbsent(AttachedBlocks.range(origin), any -> new ArrayList<>())
+                      .add(part);
+                }
+              }
+            });
+    return byRange;
+  }
+
+  /** Reads the records of the DETACHes with some ranges. */
+  private static Map<String, Znode> origins(Tenure tenure, Predicate<PartName> selected) {
     Coordinator session = tenure.session();
     String root = tenure.paths().of(AttachedBlocks.NODE);
-    List<String> origins =
+    return Znodes.data(
+        session,
+        root,
         Znodes.names(session.read(List.of(Read.children(root))).get(0)).stream()
             .filter(origin -> selected.test(AttachedBlocks.range(origin)))
-            .toList();
+            .toList());
+  }
+
+  /** What an ATTACH of some partitions would leave out on this replica, for each DETACH. */
+  public static List<Gap> gaps(Tenure tenure, Predicate<PartName> selected) throws IOException {
     List<Gap> gaps = new ArrayList<>();
-    for (Map.Entry<String, Znode> origin : Znodes.data(session, root, origins).entrySet()) {
+    for (Map.Entry<String, Znode> origin : origins(tenure, selected).entrySet()) {
       List<PartName> parts = parts(origin.getValue());
-      Optional<Znode> own = session.get(ownCopies(tenure, origin.getKey()));
+      Optional<Znode> own = tenure.session().get(ownCopies(tenure, origin.getKey()));
       List<PartName> copies =
           own.isPresent()
               ? parts(own.get())

@@ -16,14 +16,6 @@ import java.util.stream.Stream;
  * {@code known-faults/}, which must still fail.
  */
 enum KnownFault {
-  /** A replica that misses a DETACH and clones sets its parts aside, also one that no other has. */
-  ONLY_COPY_ON_A_CLONE(
-      at ->
-          at.line.has("ATTACH PARTITION|ATTACH PART")
-              && at.earlier("DETACH PART.*")
-                  .anyMatch(past -> past.lacking().contains(past.line().machine()))
-              && at.mayHaveCloned()),
-
   /** A pending mutation runs under a later definition, whose defaults it stores or renews. */
   MUTATION_UNDER_A_LATER_DEFAULT(
       at ->
@@ -58,16 +50,7 @@ enum KnownFault {
           at.replicated()
               && at.line.has("MODIFY.* TTL")
               && at.line.calls().stream()
-                  .anyMatch(call -> !SchemaActions.ALL.contains(call.action()))),
-
-  /** DROP TABLE takes the last replica that is not marked as lost, and no other can start again. */
-  DROP_OF_THE_LAST_CURRENT_REPLICA(at -> at.line.has("replace the replica") && at.hasLostReplica()),
-
-  /** A mutation misses acknowledged rows whose replica loses its session while it writes them. */
-  QUEUED_ROWS_OF_A_LOST_SESSION(
-      at ->
-          (at.line.has(InsertActions.QUEUED) && at.isSinceRest("lost request"))
-              || (at.line.has("lost request") && at.hasPending(InsertActions.QUEUED)));
+                  .anyMatch(call -> !SchemaActions.ALL.contains(call.action())));
 
   static final Set<KnownFault> ALL = EnumSet.allOf(KnownFault.class);
 
@@ -95,28 +78,6 @@ enum KnownFault {
     /** Whether such an action has run since the machines last had no work. */
     boolean hasPending(String actions) {
       return run.pendingLines().stream().anyMatch(past -> past.has(actions));
-    }
-
-    /** Whether such an action has run since a line last finished all work. */
-    boolean isSinceRest(String actions) {
-      boolean found = false;
-      for (Line past : run.lines) {
-        found = past.has(actions) || (found && !past.text().equals(WorkActions.REST));
-      }
-      return found;
-    }
-
-    /** Whether a machine has been away from a log that is trimmed early. */
-    boolean mayHaveCloned() {
-      return run.lines.stream().anyMatch(one -> one.text().contains("max_replicated_logs_to_keep"))
-          && earlier("offline|cut off|STOP PULLING.*").findAny().isPresent();
-    }
-
-    boolean hasLostReplica() {
-      var keeper = run.machines.world.keeper();
-      return keeper.paths().stream()
-          .filter(path -> path.endsWith("/is_lost"))
-          .anyMatch(path -> keeper.get(path).orElseThrow().text().equals("1"));
     }
 
     static boolean materializesUnstoredDefault(ModelTable table) {

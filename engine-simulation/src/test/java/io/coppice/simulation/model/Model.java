@@ -3,11 +3,13 @@ package io.coppice.simulation.model;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -18,6 +20,20 @@ final class Model {
   private static final int MAX_STATES = 200;
 
   private List<State> states = List.of(new State());
+
+  /** The changes since {@link #record}; empty while none are recorded. */
+  private Optional<List<Entry>> journal = Optional.empty();
+
+  private record Entry(List<State> before, BiConsumer<State, BooleanSupplier> change) {}
+
+  /** The change of a statement, which the journal finds by its step. */
+  private record Statement(Step step, BiConsumer<State, BooleanSupplier> change)
+      implements BiConsumer<State, BooleanSupplier> {
+    @Override
+    public void accept(State state, BooleanSupplier choices) {
+      change.accept(state, choices);
+    }
+  }
 
   /** What a client knows of its statement. */
   enum Outcome {
@@ -33,13 +49,15 @@ final class Model {
   /** Applies a statement outside a transaction, or a COMMIT. */
   void apply(Step step, Outcome outcome, long nowSeconds) {
     branch(
-        (state, choices) -> {
-          if (outcome == Outcome.ACKNOWLEDGED
-              || (outcome == Outcome.UNKNOWN && choices.getAsBoolean())) {
-            Change.apply(
-                step, state, state, 0, outcome == Outcome.ACKNOWLEDGED, nowSeconds, choices);
-          }
-        });
+        new Statement(
+            step,
+            (state, choices) -> {
+              if (outcome == Outcome.ACKNOWLEDGED
+                  || (outcome == Outcome.UNKNOWN && choices.getAsBoolean())) {
+                Change.apply(
+                    step, state, state, 0, outcome == Outcome.ACKNOWLEDGED, nowSeconds, choices);
+              }
+            }));
   }
 
   /** Applies a statement to the view of its transaction, and keeps it for the COMMIT. */
@@ -114,6 +132,49 @@ final class Model {
     }
   }
 
+  /** Records the changes from now on. */
+  void record() {
+    journal = journal.or(() -> Optional.of(new ArrayList<>()));
+  }
+
+  void stopRecording() {
+    journal = Optional.empty();
+  }
+
+  /**
+   * Takes back a recorded insert, and repeats the later changes. Each partition of the insert may
+   * take effect between any two of them, or stay late.
+   */
+  void postpone(Step insert, long nowSeconds) {
+    List<Entry> tail = journal.orElseThrow();
+    while (!(tail.get(0).change() instanceof Statement first && first.step().equals(insert))) {
+      tail = tail.subList(1, tail.size());
+    }
+    List<Entry> entries = List.copyOf(tail);
+    tail.clear();
+    states = entries.get(0).before();
+    List<Step> pieces = IntStream.range(0, Row.PARTITIONS).mapToObj(insert::only).toList();
+    change(state -> state.late.addAll(pieces));
+    advanceLate(any -> false, nowSeconds);
+    for (Entry entry : entries.subList(1, entries.size())) {
+      branch(entry.change());
+      advanceLate(any -> false, nowSeconds);
+    }
+  }
+
+  /** Lets each late piece take effect now or later. The pieces of a written insert do so now. */
+  void advanceLate(Predicate<Line> written, long nowSeconds) {
+    branch(
+        (state, choices) -> {
+          for (Step piece : List.copyOf(state.late)) {
+            if (written.test(piece.line()) || choices.getAsBoolean()) {
+              state.late.remove(piece);
+              Change.apply(piece, state, state, 0, true, nowSeconds, choices);
+            }
+          }
+        });
+  }
+
   /**
    * Changes each state, and gives up those for which that is {@link Impossible}.
    *
@@ -142,6 +203,7 @@ final class Model {
       } while (choices.advance());
     }
     Impossible.unless(!results.isEmpty(), String.join("; or ", reasons.stream().limit(4).toList()));
+    journal.ifPresent(entries -> entries.add(new Entry(states, change)));
     states = List.copyOf(results);
   }
 

@@ -32,12 +32,8 @@ final class ModelRun implements AutoCloseable {
   /** The lines that may have taken effect. */
   final List<Past> history = new ArrayList<>();
 
-  /**
-   * A line that has run.
-   *
-   * @param lacking the machines that lacked rows before it
-   */
-  record Past(Line line, Outcome outcome, Set<String> lacking) {}
+  /** A line that has run. */
+  record Past(Line line, Outcome outcome) {}
 
   /** The error of the last line. */
   Optional<EngineException> error = Optional.empty();
@@ -255,8 +251,9 @@ final class ModelRun implements AutoCloseable {
             client.observed,
             OptionalInt.empty());
     if (outcome != Outcome.REFUSED) {
-      history.add(new Past(line, task.isPresent() ? Outcome.UNKNOWN : outcome, reads.lacking()));
+      history.add(new Past(line, task.isPresent() ? Outcome.UNKNOWN : outcome));
     }
+    queued.noteSessions();
     advanceModel();
     if (task.isPresent()) {
       pause(client, step, task.get());
@@ -327,6 +324,9 @@ final class ModelRun implements AutoCloseable {
     Line line = step.line();
     long now = machines.nowSeconds();
     boolean ends = line.has("COMMIT|ROLLBACK");
+    if (line.has(InsertActions.QUEUED) && outcome != Outcome.REFUSED) {
+      queued.add(client, step);
+    }
     if (inTransaction && !ends) {
       transactions.get(line.session()).lastRead.clear();
       if (outcome == Outcome.ACKNOWLEDGED) {
@@ -346,9 +346,7 @@ final class ModelRun implements AutoCloseable {
     if (ends) {
       end(line.session());
     }
-    if (line.has(InsertActions.QUEUED) && outcome != Outcome.REFUSED) {
-      queued.add(client);
-    }
+
     note(line, outcome);
   }
 

@@ -10,12 +10,10 @@ import io.coppice.simulation.SimReplica;
 import io.coppice.simulation.model.Model.Outcome;
 import io.coppice.simulation.model.ModelRun.OpenTransaction;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
@@ -31,9 +29,9 @@ final class Reads {
   private final Routes routes;
   private final RecentRows recent = new RecentRows();
   private final Map<CreateTable, Schema> schemas = new IdentityHashMap<>();
-  private final Set<String> lacking = new HashSet<>();
+
   private final Map<String, LastRead> lastReads = new HashMap<>();
-  private final Map<SimReplica, Map<String, List<Map<String, Long>>>> lastShown = new HashMap<>();
+
   private boolean settled;
 
   /** Reading takes most of a run's time, so a table is not read again while its parts stay. */
@@ -50,20 +48,7 @@ final class Reads {
     return settled;
   }
 
-  /** The machines that did not show all rows of the model at the last check. */
-  Set<String> lacking() {
-    return Set.copyOf(lacking);
-  }
-
   void check(Line line) {
-    for (SimReplica machine : machines.all) {
-      Map<String, List<Map<String, Long>>> last = lastShown.getOrDefault(machine, Map.of());
-      if (run.model.states().stream().allMatch(state -> showsAll(last, state))) {
-        lacking.remove(machine.name());
-      } else {
-        lacking.add(machine.name());
-      }
-    }
     recent.add(line, run.model.states());
     if (machines.kind.replicated() && run.lines.stream().anyMatch(one -> one.has("COMMIT"))) {
       lastReads.clear(); // a replica reveals the parts of a transaction when it has them all
@@ -169,24 +154,6 @@ final class Reads {
     if (!machines.newReplicas.contains(machine)) {
       recent.checkAtomic(machine.name(), all);
     }
-    lastShown.put(machine, all);
-    if (current || run.model.states().stream().allMatch(state -> showsAll(all, state))) {
-      lacking.remove(machine.name());
-    }
-  }
-
-  private static boolean showsAll(Map<String, List<Map<String, Long>>> read, State state) {
-    for (String name : List.of("t", "u")) {
-      Set<Long> shown = new HashSet<>();
-      read.getOrDefault(name, List.of()).forEach(row -> shown.add(row.get("v")));
-      ModelTable table = state.tables.get(name);
-      if (table != null
-          && (table.hasCopies()
-              || table.rows().anyMatch(row -> row.active() && !shown.contains(row.serial())))) {
-        return false;
-      }
-    }
-    return true;
   }
 
   /**

@@ -22,6 +22,12 @@ final class State {
   /** The pieces of a paused statement that have not taken effect. */
   final List<Step> paused = new ArrayList<>();
 
+  /**
+   * The pieces of queued inserts that have not taken effect, because their replica lost its
+   * session.
+   */
+  final List<Step> late = new ArrayList<>();
+
   boolean hasView;
 
   /** Whether replicated tables write ClickHouse's deduplication ids. */
@@ -44,6 +50,7 @@ final class State {
     copy.backups.putAll(backups);
     copy.transactions.putAll(transactions);
     copy.paused.addAll(paused);
+    copy.late.addAll(late);
     copy.hasView = hasView;
     copy.hasOtherIds = hasOtherIds;
     return copy;
@@ -88,6 +95,7 @@ final class State {
         && backups.equals(state.backups)
         && transactions.equals(state.transactions)
         && paused.equals(state.paused)
+        && late.equals(state.late)
         && hasView == state.hasView;
   }
 

@@ -297,7 +297,7 @@ public final class LeavingReplicas implements KeptReplicas {
     }
     LastCopies copies = replication().lastCopies(one.entry);
     List<String> reasons = new ArrayList<>();
-    if (!copies.parts().isEmpty()) {
+    if (!copies.isEmpty()) {
       reasons.add(copies.text());
     }
     detachedForOthers(one.entry).stream()

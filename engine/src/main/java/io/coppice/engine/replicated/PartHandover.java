@@ -61,7 +61,7 @@ public record PartHandover(Replication replication, TimeSource time) {
     Map<TableEntry, LastCopies> found = new LinkedHashMap<>();
     for (TableEntry table : tables) {
       LastCopies copies = replication.lastCopies(table);
-      if (!copies.parts().isEmpty()) {
+      if (!copies.isEmpty()) {
         found.put(table, copies);
       }
     }
@@ -73,6 +73,7 @@ public record PartHandover(Replication replication, TimeSource time) {
     long count = 0;
     for (Map.Entry<TableEntry, LastCopies> table : left.entrySet()) {
       if (table.getValue().mayBeFetched()) {
+        count += table.getValue().parts().isEmpty() ? 1 : 0; // a replica has yet to clone
         VirtualParts atFirst = VirtualParts.of(first.get(table.getKey()).parts());
         for (PartName part : table.getValue().parts()) {
           count += atFirst.within(part.partition(), part.minBlock(), part.maxBlock()).size();
