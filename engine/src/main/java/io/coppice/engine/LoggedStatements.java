@@ -4,6 +4,7 @@ import io.coppice.base.check.Internal;
 import io.coppice.base.duty.TraceContext;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.error.IoFailures;
 import io.coppice.distributed.ddl.DatabaseNodes;
 import io.coppice.distributed.ddl.DatabaseReplica;
 import io.coppice.distributed.ddl.DdlEntry;
@@ -16,6 +17,9 @@ import io.coppice.engine.catalog.Catalog;
 import io.coppice.engine.ddl.TableRegistry;
 import io.coppice.engine.replicated.ReplicatedStorage;
 import io.coppice.engine.resources.RunningEntry;
+import io.coppice.engine.table.AlterSteps;
+import io.coppice.engine.table.PartitionCommands;
+import io.coppice.engine.table.RowPlaces;
 import io.coppice.engine.view.Tables;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
@@ -34,7 +38,9 @@ import io.coppice.language.statement.TableKind;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.statement.UndropTable;
 import io.coppice.language.statement.UpdateRows;
+import java.io.IOException;
 import java.time.Duration;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -277,9 +283,49 @@ public final class LoggedStatements {
     }
     DatabaseReplica replica = databases.replica(database);
     replica.prepare(limit(sender));
-    for (Statement one : entries(statement, sender.settings())) {
-      await.accept(
-          new Committed(replica, replica.submit(one, entry(sender), false, limit(sender))));
+    Consumer<Statement> log =
+        one ->
+            await.accept(
+                new Committed(replica, replica.submit(one, entry(sender), false, limit(sender))));
+    if (statement instanceof Alter alter) {
+      submitSteps(alter, sender.settings(), log);
+    } else {
+      entries(statement, sender.settings()).forEach(log);
+    }
+  }
+
+  /**
+   * Makes an entry of each step of an ALTER, because a replica must be able to repeat or skip a
+   * whole entry. Commands on partitions are for one shard, so a mix with them stays refused.
+   */
+  private void submitSteps(Alter alter, Map<String, Literal> settings, Consumer<Statement> log) {
+    if (alter.commands().size() == 1
+        || alter.commands().stream().anyMatch(PartitionCommands::serves)) {
+      log.accept(alter);
+      return;
+    }
+    Optional<Table> table = engine.findTable(alter.table());
+    List<Statement> pieces =
+        DdlStatements.steps(
+            DdlStatements.awaitingMutations(alter, settings),
+            table.flatMap(Table::replica).isPresent(),
+            RowRules::serves);
+    if (pieces.size() == 1) {
+      log.accept(alter);
+      return;
+    }
+    Map<String, Literal> all = new LinkedHashMap<>(settings);
+    all.putAll(alter.settings());
+    List<Alter> alters = pieces.stream().map(Alter.class::cast).toList();
+    RowPlaces.checkSteps(alters, all);
+    table.ifPresent(
+        one -> one.storage().definitionAfter(new Alter(alter.table(), alter.commands(), all)));
+    AlterSteps steps = new AlterSteps(alter.table());
+    alters.forEach(one -> steps.add(one.commands(), () -> log.accept(one)));
+    try {
+      steps.run();
+    } catch (IOException e) {
+      throw IoFailures.ofWrite("alter table " + alter.table().text(), e);
     }
   }
 

@@ -222,18 +222,60 @@ public final class TableDependencies {
    * Each comes after those that it needs.
    */
   public List<ColumnDefinition> materializedFrom(Set<String> changed) {
+    return renewedAfter(changed, column -> false);
+  }
+
+  /**
+   * The columns that a part computes again after a change: the MATERIALIZED ones, and the unstored
+   * defaults through which the change reaches them. Each comes after those that it needs.
+   *
+   * @param unstored whether the part lacks a DEFAULT column, which then follows its inputs
+   */
+  public List<ColumnDefinition> renewedAfter(
+      Set<String> changed, Predicate<ColumnDefinition> unstored) {
+    Predicate<ColumnDefinition> follows =
+        column ->
+            materialized(column)
+                || (column.defaultKind() == DefaultKind.DEFAULT
+                    && column.expression().isPresent()
+                    && !changed.contains(column.name())
+                    && unstored.test(column)
+                    && obstacleToRecomputing(column).isEmpty());
     Map<String, Boolean> reached = new HashMap<>();
     List<ColumnDefinition> ordered = new ArrayList<>();
-    columns.values().forEach(column -> visit(column, changed, reached, ordered));
+    columns.values().stream()
+        .filter(TableDependencies::materialized)
+        .forEach(column -> visit(column, changed, follows, reached, ordered));
     return ordered;
+  }
+
+  /**
+   * The columns whose MATERIALIZE COLUMN brings any part up to date after a change. That command
+   * leaves a stored default, and so also the columns that the change would reach through it.
+   */
+  public List<ColumnDefinition> toMaterializeAfter(Set<String> changed) {
+    List<ColumnDefinition> always = materializedFrom(changed);
+    return renewedAfter(changed, column -> true).stream()
+        .filter(
+            column ->
+                materialized(column)
+                    ? always.contains(column)
+                    : !Collections.disjoint(inputs(column.expression().orElseThrow()), changed))
+        .filter(column -> obstacleToRecomputing(column).isEmpty())
+        .toList();
+  }
+
+  private static boolean materialized(ColumnDefinition column) {
+    return column.defaultKind() == DefaultKind.MATERIALIZED;
   }
 
   private boolean visit(
       ColumnDefinition column,
       Set<String> changed,
+      Predicate<ColumnDefinition> follows,
       Map<String, Boolean> reached,
       List<ColumnDefinition> ordered) {
-    if (column == null || column.defaultKind() != DefaultKind.MATERIALIZED) {
+    if (column == null || !follows.test(column)) {
       return false;
     }
     Boolean known = reached.get(column.name());
@@ -242,7 +284,7 @@ public final class TableDependencies {
     }
     boolean affected = false;
     for (String input : inputs(column.expression().orElseThrow())) {
-      affected |= visit(columns.get(input), changed, reached, ordered);
+      affected |= visit(columns.get(input), changed, follows, reached, ordered);
       affected |= changed.contains(input);
     }
     reached.put(column.name(), affected);

@@ -3,6 +3,7 @@ package io.coppice.distributed.ddl;
 import io.coppice.base.check.Internal;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.QueryTables;
 import io.coppice.language.rewrite.StatementRewriter;
@@ -38,6 +39,7 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** What the queue needs to know about the statements that it carries. Stateless. */
 public final class DdlStatements {
@@ -197,12 +199,11 @@ public final class DdlStatements {
   }
 
   /**
-   * Splits a statement into steps that each take effect atomically, in the order in which the
-   * engine runs them.
+   * Splits a statement into steps that each take effect atomically. They give the result of its
+   * commands in their written order.
    *
    * @param replicated whether the statement's table is
    * @param onRows tells the ALTER commands that change rows
-   * @throws EngineException BAD_ARGUMENTS if that order is not the written one and could matter
    */
   public static List<Statement> steps(
       Statement statement, boolean replicated, Predicate<Alter.Command> onRows) {
@@ -221,6 +222,40 @@ public final class DdlStatements {
     return steps;
   }
 
+  /** Divides a step before each subquery of its own table, which must see the commands ahead. */
+  static List<Statement> beforeSubqueries(Statement step) {
+    if (!(step instanceof Alter alter)) {
+      return List.of(step);
+    }
+    List<Statement> steps = new ArrayList<>();
+    List<Alter.Command> commands = new ArrayList<>();
+    for (Alter.Command command : alter.commands()) {
+      if (!commands.isEmpty() && expressions(command).anyMatch(one -> reads(one, alter.table()))) {
+        steps.add(new Alter(alter.table(), List.copyOf(commands), alter.settings()));
+        commands.clear();
+      }
+      commands.add(command);
+    }
+    steps.add(new Alter(alter.table(), commands, alter.settings()));
+    return steps;
+  }
+
+  private static Stream<Expression> expressions(Alter.Command command) {
+    if (command instanceof Alter.Update update) {
+      return Stream.concat(
+          Stream.of(update.where()),
+          update.assignments().stream().map(CreateTable.Assignment::expression));
+    }
+    return command instanceof Alter.Delete delete ? Stream.of(delete.where()) : Stream.empty();
+  }
+
+  private static boolean reads(Expression expression, TableName table) {
+    return expression instanceof Expression.Subquery subquery
+            && subquery.body() instanceof Query.Body body
+        ? QueryTables.of(body).all().stream().anyMatch(name -> name.table().equals(table.table()))
+        : expression.children().stream().anyMatch(child -> reads(child, table));
+  }
+
   /**
    * The commands from the first that brings, takes or copies rows after a change of their values.
    * They run as a statement of their own, because commands about parts otherwise run first.
@@ -230,6 +265,28 @@ public final class DdlStatements {
         .skip(firstMutation(commands))
         .dropWhile(one -> !carriesRows(one))
         .toList();
+  }
+
+  /**
+   * Whether a command cannot share a step with earlier ones, because a column would be renamed and
+   * also modified or renamed again.
+   */
+  @Internal
+  public static boolean followsRename(List<Alter.Command> earlier, Alter.Command command) {
+    return earlier.stream()
+        .anyMatch(
+            other ->
+                renamesModified(other, command)
+                    || renamesModified(command, other)
+                    || (other instanceof Alter.RenameColumn first
+                        && command instanceof Alter.RenameColumn second
+                        && List.of(first.from(), first.to()).contains(second.from())));
+  }
+
+  private static boolean renamesModified(Alter.Command one, Alter.Command other) {
+    return one instanceof Alter.RenameColumn rename
+        && other instanceof Alter.ModifyColumn modify
+        && List.of(rename.from(), rename.to()).contains(modify.column().name());
   }
 
   /** A column's name has other values too when it is given up and then used again. */
@@ -269,11 +326,19 @@ public final class DdlStatements {
   }
 
   /** Lets the mutations of an ALTER end on the active replicas, if a later step needs that. */
-  static Alter awaitingMutations(Alter alter, Map<String, Literal> ofEntry) {
+  @Internal
+  public static Alter awaitingMutations(Alter alter, Map<String, Literal> ofEntry) {
     Map<String, Literal> settings = new LinkedHashMap<>(alter.settings());
     Map<String, Literal> all = new LinkedHashMap<>(ofEntry);
     all.putAll(settings);
-    for (SettingKey<Long> sync : waitsBefore(afterMutation(alter.commands()))) {
+    Set<SettingKey<Long>> waits = new HashSet<>(waitsBefore(afterMutation(alter.commands())));
+    // DROP and RENAME of a column are refused while a mutation needs it.
+    if (alter.commands().stream()
+        .dropWhile(one -> !isMutation(one) || one instanceof Alter.ClearElement)
+        .anyMatch(one -> one instanceof Alter.RenameColumn || one instanceof Alter.DropElement)) {
+      waits.add(ChangeKeys.MUTATIONS_SYNC);
+    }
+    for (SettingKey<Long> sync : waits) {
       if (sync.in(all) < 2) {
         sync.names().forEach(name -> settings.put(name, Literal.IntegerLiteral.of(3)));
       }
@@ -469,8 +534,9 @@ public final class DdlStatements {
     List<Alter.Command> local = new ArrayList<>();
     List<Alter.Command> definition = new ArrayList<>();
     List<Alter.Command> rows = new ArrayList<>();
-    List<Alter.Command> rest = afterMutation(commands);
-    for (Alter.Command command : commands.subList(0, commands.size() - rest.size())) {
+    int count = 0;
+    for (Alter.Command command :
+        commands.subList(0, commands.size() - afterMutation(commands).size())) {
       if (command instanceof Alter.MovePartitionToShard) {
         throw new EngineException(
             ErrorCode.BAD_ARGUMENTS,
@@ -478,22 +544,22 @@ public final class DdlStatements {
                 + " has the rows");
       }
       if (ON_PARTS.contains(command.getClass())) {
+        if (carriesRows(command) && !definition.isEmpty()) {
+          break;
+        }
         groups.add(List.of(command));
       } else if (onRows.test(command)) {
         rows.add(command);
-      } else if (!rows.isEmpty()) {
-        throw EngineException.of(
-            ErrorCode.BAD_ARGUMENTS,
-            "ON CLUSTER would run %s before the change of rows ahead of it; send them as two"
-                + " statements",
-            command.text());
+      } else if (!rows.isEmpty() || followsRename(definition, command)) {
+        break;
       } else {
         (replicated && perReplica(command) ? local : definition).add(command);
       }
+      count++;
     }
     groups.addAll(List.of(local, definition, rows));
-    if (!rest.isEmpty()) {
-      groups.addAll(groups(rest, replicated, onRows));
+    if (count < commands.size()) {
+      groups.addAll(groups(commands.subList(count, commands.size()), replicated, onRows));
     }
     return groups;
   }

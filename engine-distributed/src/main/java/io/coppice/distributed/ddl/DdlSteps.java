@@ -161,15 +161,18 @@ final class DdlSteps {
       if (ofDatabase && steps.size() > 1 && task.statement() instanceof Alter) {
         throw new EngineException(
             ErrorCode.QUERY_IS_PROHIBITED,
-            "in a Replicated database, one ALTER cannot mix changes of the definition, of rows, of"
-                + " partitions, and of a replicated table's settings or comment; send them as"
-                + " separate statements");
+            "in a Replicated database, one ALTER cannot mix commands on partitions with others;"
+                + " send them as separate statements");
       }
       if (task.statement() instanceof Alter alter) {
+        if (!ofDatabase) { // its initiator has made an entry of each
+          steps =
+              steps.stream().flatMap(one -> DdlStatements.beforeSubqueries(one).stream()).toList();
+        }
         if (replicated && !ChangeKeys.COPPICE_ALLOW_ROW_LOSS.in(task.entry().settings())) {
           DdlStatements.requireFilesLast(alter, host);
         }
-        if (following.isEmpty() && !DdlStatements.afterMutation(alter.commands()).isEmpty()) {
+        if (following.isEmpty() && steps.size() > 1) {
           following = Optional.of(host.followingParts(alter.table()));
         }
       }

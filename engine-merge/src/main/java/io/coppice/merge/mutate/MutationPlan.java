@@ -184,6 +184,7 @@ record MutationPlan(
       if (command instanceof Alter.Delete delete) {
         refresh(delete.where());
         steps.add(new RowStep.Delete(condition(delete.where(), ErrorCode.BAD_ARGUMENTS)));
+        refreshAll(); // the part stores every column from here on
         deletes = true;
       } else if (command instanceof Alter.Update update) {
         update(update);
@@ -289,10 +290,11 @@ record MutationPlan(
           && !TableDependencies.namesUser(column.expression().orElseThrow());
     }
 
-    /**
-     * Computes the aliases and unstored columns of an expression from what steps have changed. A
-     * default that no command reads is stored with its former value, as in ClickHouse's parts.
-     */
+    private void refreshAll() {
+      table.storedColumns().forEach(column -> refresh(Expression.Identifier.of(column.name())));
+    }
+
+    /** Computes the aliases and unstored columns of an expression from what steps have changed. */
     private void refresh(Expression expression) {
       if (written.isEmpty() && !staleAliases) {
         return;
@@ -398,7 +400,7 @@ record MutationPlan(
     /** Computes the MATERIALIZED columns of what was updated, each after those that it needs. */
     private void recompute(Set<String> updated) {
       Set<String> changed = new HashSet<>(updated);
-      for (ColumnDefinition column : dependencies.materializedFrom(updated)) {
+      for (ColumnDefinition column : dependencies.renewedAfter(updated, this::isComputedOnRead)) {
         // Only a mutation that ClickHouse wrote gets here with such a column; it leaves it too.
         if (dependencies.obstacleToRecomputing(column).isEmpty()) {
           compute(column);
@@ -457,6 +459,9 @@ record MutationPlan(
         found = true;
       }
       ttl = found;
+      if (found || !materialized.isEmpty()) {
+        refreshAll(); // rules and new indexes read defaults, and may have them stored
+      }
       if (expires) {
         table.storedColumns().forEach(column -> written.putIfAbsent(column.name(), column));
       }

@@ -225,8 +225,7 @@ public final class MutationTask implements AutoCloseable {
       }
     }
     TableDependencies dependencies = TableDependencies.of(table);
-    return dependencies.materializedFrom(dependencies.columnsNamed(name)).stream()
-        .filter(column -> dependencies.obstacleToRecomputing(column).isEmpty())
+    return dependencies.toMaterializeAfter(dependencies.columnsNamed(name)).stream()
         .<Command>map(
             column ->
                 new Alter.MaterializeElement(

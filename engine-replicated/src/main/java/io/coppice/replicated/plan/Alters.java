@@ -93,7 +93,16 @@ public final class Alters {
     default Optional<Tenure.Work> lastCheck() {
       return Optional.empty();
     }
+
+    /** The mutation of rows that is committed together with the last result of {@link #of}. */
+    default Optional<Following> following() {
+      return Optional.empty();
+    }
   }
+
+  /** A mutation that follows a change of the definition, and can be killed without it. */
+  @Internal
+  public record Following(List<Command> commands, Awaited awaited) {}
 
   /** Parts that nothing may rewrite before a mutation, and the error if something would. */
   public record Needed(List<PartName> parts, Supplier<EngineException> refusal) {
@@ -111,7 +120,10 @@ public final class Alters {
 
   /** What was committed, and so can be waited for. */
   private record Begun(
-      Optional<Waiting.Logged> entry, OptionalLong schemaZxid, Optional<String> mutation) {}
+      Optional<Waiting.Logged> entry,
+      OptionalLong schemaZxid,
+      Optional<String> mutation,
+      Optional<String> following) {}
 
   public Alters(Tenures tenures, Function<Tenure, SchemaFollower> followers) {
     this.tenures = tenures;
@@ -120,15 +132,20 @@ public final class Alters {
     this.followers = followers;
   }
 
+  /** The committed mutations that this replica has yet to finish, in their order. */
+  @Internal
+  public Map<String, MutationEntry> unfinished() {
+    return tenures.during(
+        tenure -> {
+          tenure.session().sync();
+          tenure.log().pull();
+          return tenure.log().unfinished();
+        });
+  }
+
   /** Waits until this replica is through with some mutations, unless it is told not to mutate. */
   public void finish(Predicate<MutationEntry> which, Duration limit) {
-    Map<String, MutationEntry> unfinished =
-        tenures.during(
-            tenure -> {
-              tenure.session().sync();
-              tenure.log().pull();
-              return tenure.log().unfinished();
-            });
+    Map<String, MutationEntry> unfinished = unfinished();
     finish(
         unfinished.keySet().stream().filter(name -> which.test(unfinished.get(name))).toList(),
         limit);
@@ -182,7 +199,17 @@ public final class Alters {
   public void run(Plan plan, Optional<Needed> needed, Awaited awaited) {
     tenures
         .once("alter the table", CommitMarks.LAST, tenure -> attempt(tenure, plan, needed))
-        .ifPresent(begun -> await(begun, awaited));
+        .ifPresent(
+            begun -> {
+              await(begun, awaited);
+              begun
+                  .following()
+                  .ifPresent(
+                      name ->
+                          await(
+                              name,
+                              new Waiting(tenures, plan.following().orElseThrow().awaited())));
+            });
   }
 
   /** Chooses among the parts that the table has now, also those that are not here yet. */
@@ -218,26 +245,19 @@ public final class Alters {
         .ifPresent(
             zxid ->
                 waiting.everywhere("ALTER", true, (tenure, peer) -> followed(tenure, peer, zxid)));
-    begun
-        .mutation()
-        .ifPresent(
-            name -> {
-              waiting.here("mutation " + name, tenure -> through(tenure, name));
-              waiting.everywhere(
-                  "mutation " + name,
-                  false,
-                  (tenure, peer) ->
-                      Znodes.text(
-                                  tenure
-                                      .session()
-                                      .read(
-                                          List.of(
-                                              tenure.watched(
-                                                  Read.data(peer.paths().mutationPointer()))))
-                                      .get(0))
-                              .compareTo(name)
-                          >= 0);
-            });
+    begun.mutation().ifPresent(name -> await(name, waiting));
+  }
+
+  private void await(String mutation, Waiting waiting) {
+    waiting.here("mutation " + mutation, tenure -> through(tenure, mutation));
+    waiting.everywhere(
+        "mutation " + mutation,
+        false,
+        (tenure, peer) -> {
+          Read pointer = tenure.watched(Read.data(peer.paths().mutationPointer()));
+          return Znodes.text(tenure.session().read(List.of(pointer)).get(0)).compareTo(mutation)
+              >= 0;
+        });
   }
 
   private static boolean followed(Tenure tenure, Peer peer, long zxid) {
@@ -360,11 +380,18 @@ public final class Alters {
         needed.get().require(tenure);
       }
       int firstOfMutation = ops.size();
-      if (!mutation.isEmpty()
-          && !addMutation(
-              tenure, locks, mutation, reach(tenure, change, classic), alterVersion, ops)) {
+      Predicate<String> reach = reach(tenure, change, classic);
+      List<Command> rows = plan.following().map(Following::commands).orElse(List.of());
+      List<Op> entries = new ArrayList<>();
+      if (!addMutation(tenure, locks, mutation, reach, alterVersion, entries)
+          || !addMutation(tenure, locks, rows, reach, -1, entries)) {
         return Optional.empty();
       }
+      // Numbers that do not fit into the request are given back after it, as servers do with all.
+      if (tenure.pieces(locks.release()).size() == 1) {
+        ops.addAll(locks.release());
+      }
+      ops.addAll(entries);
       if (!(tenure.multiMarked(ops) instanceof Committed committed)) {
         return Optional.empty();
       }
@@ -384,9 +411,12 @@ public final class Alters {
                   ? Optional.empty()
                   : Optional.of(Waiting.Logged.at(entryIndex, ops, committed)),
               zxid,
-              mutation.isEmpty()
-                  ? Optional.empty()
-                  : Optional.of(TablePaths.name(committed.paths().get(ops.size() - 1)))));
+              Optional.of(ops.size() - entries.size())
+                  .filter(any -> !mutation.isEmpty())
+                  .map(index -> TablePaths.name(committed.paths().get(index))),
+              Optional.of(ops.size() - 1)
+                  .filter(any -> !rows.isEmpty())
+                  .map(index -> TablePaths.name(committed.paths().get(index)))));
     } finally {
       if (opening.isPresent() && !tenure.session().ended()) {
         // Without an answer the session is over, and the znode goes with it.
@@ -464,6 +494,9 @@ public final class Alters {
       Predicate<String> reach,
       int alterVersion,
       List<Op> ops) {
+    if (commands.isEmpty()) {
+      return true;
+    }
     Znode counters = tenure.require(Read.children(paths.blockNumbers()));
     tenure.partitions().addAll(counters.children());
     SortedMap<String, Long> numbers = new TreeMap<>();
@@ -487,10 +520,6 @@ public final class Alters {
             numbers,
             MutationEntry.commandsText(commands, format),
             alterVersion);
-    // Numbers that do not fit into the request are given back after it, as servers do with all.
-    if (tenure.pieces(locks.release()).size() == 1) {
-      ops.addAll(locks.release());
-    }
     ops.add(Op.create(Op.Kind.CREATE_SEQUENTIAL, paths.mutations() + "/", entry.text(format)));
     return true;
   }

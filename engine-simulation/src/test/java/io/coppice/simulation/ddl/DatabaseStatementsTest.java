@@ -216,8 +216,8 @@ class DatabaseStatementsTest {
     refusals.put("RENAME TABLE t TO x, u TO y", ErrorCode.NOT_IMPLEMENTED);
     refusals.put("RENAME DATABASE r TO s", ErrorCode.NOT_IMPLEMENTED);
     refusals.put(
-        "ALTER TABLE t ADD COLUMN w UInt8, MODIFY COMMENT 'x'", ErrorCode.QUERY_IS_PROHIBITED);
-    refusals.put("ALTER TABLE t ADD COLUMN w UInt8, DELETE WHERE 1", ErrorCode.QUERY_IS_PROHIBITED);
+        "ALTER TABLE t ADD COLUMN w UInt8, DROP PARTITION 1", ErrorCode.QUERY_IS_PROHIBITED);
+    refusals.put("ALTER TABLE t DELETE WHERE 1, DROP COLUMN k", ErrorCode.UNKNOWN_IDENTIFIER);
     refusals.put("DROP TABLE t ON CLUSTER grid", ErrorCode.INCORRECT_QUERY);
     refusals.put("CREATE TABLE x CLONE AS t", ErrorCode.SUPPORT_IS_DISABLED);
     refusals.put(

@@ -192,7 +192,7 @@ class DdlQueueTest {
     refused(ErrorCode.BAD_ARGUMENTS, "SET distributed_ddl_output_mode = 'loud'", DATABASE);
     refused(
         ErrorCode.BAD_ARGUMENTS,
-        "ALTER TABLE t ON CLUSTER grid UPDATE v = 1 WHERE 1, DROP COLUMN v");
+        "ALTER TABLE t ON CLUSTER grid MOVE PARTITION 1 TO SHARD '/other'");
     refused(
         ErrorCode.BAD_ARGUMENTS,
         "SET distributed_ddl_entry_format_version = 2",

@@ -2,6 +2,7 @@ package io.coppice.simulation.model;
 
 import io.coppice.simulation.model.Action.Trait;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -24,6 +25,14 @@ record Line(String machine, int session, boolean java, String text, List<Call> c
   record Call(Action action, Map<String, String> values) {
     String get(String placeholder) {
       return values.getOrDefault(placeholder, "");
+    }
+
+    /** The columns that it adds, changes or renames. */
+    List<String> columns() {
+      return values.keySet().stream()
+          .filter(key -> key.matches("column|.*Column"))
+          .map(values::get)
+          .toList();
     }
 
     /** The number of the partition that it names; empty for all. */
@@ -79,8 +88,25 @@ record Line(String machine, int session, boolean java, String text, List<Call> c
 
   /** Whether its commands commit one after another. */
   boolean commitsInSteps() {
-    return calls.size() > 1
-        && calls.stream().anyMatch(call -> call.action().is(Trait.COMMITS_ALONE));
+    for (int i = 1; i < calls.size(); i++) {
+      Call later = calls.get(i);
+      if (calls.subList(0, i).stream().anyMatch(earlier -> commitsBefore(earlier, later))) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** A renamed column is changed in a step of its own, and a new default may await a mutation. */
+  private static boolean commitsBefore(Call earlier, Call later) {
+    String pair = earlier.action().name + " > " + later.action().name;
+    return earlier.action().is(Trait.COMMITS_ALONE)
+        || later.action().is(Trait.COMMITS_ALONE)
+        || (pair.matches("RENAME COLUMN > (RENAME|MODIFY) .*|(MODIFY|CLEAR) .* > RENAME COLUMN")
+            && !Collections.disjoint(earlier.columns(), later.columns()))
+        || pair.matches(
+            "(ALTER (UPDATE|DELETE)|(CLEAR|MATERIALIZE) COLUMN|MODIFY an ALIAS) > "
+                + "(ADD COLUMN with|MODIFY|REMOVE) (a default|to MATERIALIZED|an ALIAS)");
   }
 
   /** Whether the name of one of its actions matches a pattern. */

@@ -63,9 +63,6 @@ final class Refusals {
               "The view would get rows twice. Ids by rows would allow it."),
           lasting("^(NOT_FOUND_COLUMN_IN_BLOCK|NO_SUCH_COLUMN_IN_TABLE) ", "The column is gone."),
           lasting(
-              "is renamed (and modified|again) in one statement",
-              "The commands of an ALTER do not yet run in order."),
-          lasting(
               "^UNKNOWN_IDENTIFIER .*unknown column",
               "The column is gone, or an index, projection or TTL needs it."),
           lasting("would have two rows with the primary key", "The key is unique."),
@@ -85,9 +82,6 @@ final class Refusals {
               "A roll-up that computes a key column must be asked for."),
           lasting("the retry could lose or double rows", "A token has come back in other blocks."),
           lasting("(there is|has) no index", "The index is gone."),
-          lasting(
-              "must finish first, in a statement of its own",
-              "The commands of an ALTER do not yet run in order."),
           lasting("its RESTORE is unfinished", "The rows would be mixed with those of the backup."),
           lasting("may have finished the interrupted RESTORE", "The rows could be restored twice."),
           lasting("from an earlier RESTORE of this backup", "Removed rows would come back."),

@@ -60,7 +60,7 @@ public record Footprint(
       }
     }
     removes |= writes.remove(VirtualColumns.ROW_EXISTS);
-    for (ColumnDefinition computed : dependencies.materializedFrom(writes)) {
+    for (ColumnDefinition computed : dependencies.renewedAfter(writes, any -> true)) {
       writes.add(computed.name());
       computed.expression().ifPresent(read::add);
     }

@@ -67,7 +67,8 @@ public final class Recomputation {
    *
    * @throws EngineException ALTER_OF_COLUMN_IS_FORBIDDEN if a column cannot be computed again
    */
-  static List<Command> of(TableDefinition before, TableDefinition after, List<Command> commands) {
+  public static List<Command> of(
+      TableDefinition before, TableDefinition after, List<Command> commands) {
     TableDependencies dependencies = TableDependencies.of(after);
     Map<String, Command> retyped = new LinkedHashMap<>();
     Set<String> revalued = new TreeSet<>();
@@ -105,7 +106,7 @@ public final class Recomputation {
           }
         });
     indexes.forEach(index -> added.add(new Alter.DropElement(Alter.Element.INDEX, index, true)));
-    dependencies.materializedFrom(revalued).forEach(column -> added.add(materializing(column)));
+    dependencies.toMaterializeAfter(revalued).forEach(column -> added.add(materializing(column)));
     for (String index : indexes) {
       added.add(new Alter.MaterializeElement(Alter.Element.INDEX, index, false, Optional.empty()));
     }
@@ -134,8 +135,8 @@ public final class Recomputation {
     }
     TableDependencies dependencies = TableDependencies.of(after);
     List<Command> commands = new ArrayList<>(history);
-    dependencies.materializedFrom(revalued).stream()
-        .filter(column -> dependencies.obstacleToRecomputing(column).isEmpty())
+    dependencies
+        .toMaterializeAfter(revalued)
         .forEach(column -> commands.add(materializing(column)));
     if (ttlReads(after, revalued)) {
       commands.add(new Alter.MaterializeTtl(Optional.empty()));

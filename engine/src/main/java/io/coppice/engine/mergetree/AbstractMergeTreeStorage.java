@@ -491,7 +491,7 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
     new RowPlaces(table, rest, alter.settings()).checkBeforeRewriting();
     order.check();
     Set<SettingKey<Long>> waits = new HashSet<>(DdlStatements.waitsBefore(rest));
-    if (order.overtakesRows(count)) {
+    if (order.mustWait(count)) {
       if (merges.stopped()) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
@@ -547,7 +547,14 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
           together,
           () -> withTarget(together.get(0), () -> alterParts(together, alter.settings())));
     }
-    if (ttlFollows) {
+    if (!definition.isEmpty()
+        && !rows.isEmpty()
+        && commitsAtOnce(definition, rows, alter.settings())) {
+      boolean ttlLast = ttlFollows;
+      steps.add(
+          definition,
+          () -> table.using(() -> alterAtOnce(definition, rows, ttlLast, alter.settings())));
+    } else if (ttlFollows) {
       addRowsAndTtl(steps, definition, rows, alter.settings());
     } else if (!definition.isEmpty() && !rows.isEmpty()) {
       addDefinitionAndRows(steps, definition, rows, alter.settings());
@@ -559,7 +566,8 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
     steps.run();
   }
 
-  private TableDefinition definitionAfter(Alter alter) {
+  /** The definition that an ALTER leaves. Throws if the table would refuse that definition. */
+  public TableDefinition definitionAfter(Alter alter) {
     return table.definition(
         new AlterOrder(table, create(), alter.commands(), alter.settings())
             .after(alter.commands().size()));
@@ -582,8 +590,26 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
     return commands.stream().map(List::of).toList();
   }
 
+  /** Whether {@link #alterAtOnce} can take these commands. Otherwise they commit in steps. */
+  protected boolean commitsAtOnce(
+      List<Alter.Command> definition, List<Alter.Command> rows, Map<String, Literal> settings) {
+    return true;
+  }
+
+  /**
+   * Stores a change of the definition, and a mutation of rows that follows it, all or nothing.
+   *
+   * @param ttlFollows whether a new TTL must judge the rows as that mutation leaves them
+   */
+  protected abstract void alterAtOnce(
+      List<Alter.Command> definition,
+      List<Alter.Command> rows,
+      boolean ttlFollows,
+      Map<String, Literal> settings)
+      throws IOException;
+
   /** Adds the steps of an ALTER that changes the definition and then rows. */
-  void addDefinitionAndRows(
+  private void addDefinitionAndRows(
       AlterSteps steps,
       List<Alter.Command> definition,
       List<Alter.Command> rows,
@@ -603,7 +629,7 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
    * Adds the steps of an ALTER whose new TTL reads what it changes in the rows. The table is
    * without that TTL until they are changed, and without the one that it replaces.
    */
-  void addRowsAndTtl(
+  private void addRowsAndTtl(
       AlterSteps steps,
       List<Alter.Command> definition,
       List<Alter.Command> rows,

@@ -1,13 +1,21 @@
 package io.coppice.engine.mergetree;
 
+import io.coppice.base.bytes.Heap;
+import io.coppice.base.error.EngineException;
 import io.coppice.distributed.ddl.DdlStatements;
+import io.coppice.engine.Replication;
 import io.coppice.engine.alter.Alteration;
+import io.coppice.engine.alter.PendingDefaults;
+import io.coppice.engine.alter.Recomputation;
 import io.coppice.engine.alter.RowRules;
 import io.coppice.engine.table.PartitionCommands;
 import io.coppice.engine.table.TableState;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Alter.Command;
 import io.coppice.language.statement.CreateTable;
+import io.coppice.parts.table.TableDefinition;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
@@ -25,7 +33,8 @@ record AlterOrder(
   int firstCount() {
     int count = commands.size() - DdlStatements.afterMutation(commands).size();
     for (int i = 1; i < count; i++) {
-      if (overtakesRows(i)
+      if (DdlStatements.followsRename(commands.subList(0, i), commands.get(i))
+          || mustWait(i)
           || (DdlStatements.carriesRows(commands.get(i)) && !ofDefinition(i).isEmpty())) {
         return i;
       }
@@ -33,15 +42,46 @@ record AlterOrder(
     return count;
   }
 
-  /** Whether the command at an index changes what the commands on rows ahead of it use. */
-  boolean overtakesRows(int index) {
-    return !ofRows(index).isEmpty()
-        && isOfDefinition(commands.get(index))
-        && RowRules.overtakes(
-            table.definition(create),
-            () -> table.definition(after(commands.size())),
-            commands.get(index),
-            ofRows(index));
+  /** Whether the command at an index changes what the mutations of the commands ahead of it use. */
+  boolean mustWait(int index) {
+    Command command = commands.get(index);
+    if (!isOfDefinition(command)) {
+      return false;
+    }
+    // A replica renames before it clears.
+    if (Replication.of(create) && RowRules.renamesCleared(List.of(command), ofDefinition(index))) {
+      return true;
+    }
+    return (!ofRows(index).isEmpty()
+            && RowRules.overtakes(
+                table.definition(create),
+                () -> table.definition(after(commands.size())),
+                command,
+                ofRows(index)))
+        || (PendingDefaults.isSetBy(command) && overtakesByDefault(index));
+  }
+
+  private boolean overtakesByDefault(int index) {
+    List<Command> ahead = ofDefinition(index);
+    List<Command> earlier = new ArrayList<>();
+    if (ofRows(index).isEmpty() && ahead.stream().noneMatch(RowRules::waits)) {
+      return false;
+    }
+    TableDefinition before;
+    try {
+      before = table.definition(after(index));
+    } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
+      return false; // the commands ahead give a valid definition only with the later ones
+    }
+    earlier.addAll(Recomputation.of(table.definition(create), before, ahead));
+    ahead.stream().filter(Alter.ClearElement.class::isInstance).forEach(earlier::add);
+    earlier.addAll(ofRows(index));
+    return !earlier.isEmpty()
+        && new PendingDefaults(
+                before, List.of(commands.get(index)), table.definition(after(commands.size())))
+            .overtaking(earlier)
+            .isPresent();
   }
 
   /** Refuses a command that does not fit the definition of its turn, before any takes effect. */
@@ -58,9 +98,18 @@ record AlterOrder(
 
   /** The definition that the first commands leave. */
   CreateTable after(int count) {
-    return ofDefinition(count).isEmpty()
-        ? create
-        : Alteration.of(create, ofDefinition(count), table.profile(), settings).create();
+    CreateTable after = create;
+    List<Command> piece = new ArrayList<>();
+    for (Command command : ofDefinition(count)) {
+      if (DdlStatements.followsRename(piece, command)) {
+        after = Alteration.of(after, piece, table.profile(), settings).create();
+        piece.clear();
+      }
+      piece.add(command);
+    }
+    return piece.isEmpty()
+        ? after
+        : Alteration.of(after, piece, table.profile(), settings).create();
   }
 
   private List<Command> ofRows(int count) {

@@ -14,6 +14,7 @@ import io.coppice.engine.TableInsert;
 import io.coppice.engine.TableProtection;
 import io.coppice.engine.alter.Alteration;
 import io.coppice.engine.alter.MutationSettings;
+import io.coppice.engine.alter.PendingDefaults;
 import io.coppice.engine.alter.RowRules;
 import io.coppice.engine.background.BackgroundTask;
 import io.coppice.engine.catalog.CatalogLock;
@@ -29,7 +30,6 @@ import io.coppice.engine.runtime.Cleanup;
 import io.coppice.engine.runtime.IoAction;
 import io.coppice.engine.store.Mutations.Mutation;
 import io.coppice.engine.table.AlterPreflight;
-import io.coppice.engine.table.AlterSteps;
 import io.coppice.engine.table.ChangedRows;
 import io.coppice.engine.table.DetachedHistory;
 import io.coppice.engine.table.PartFileRules;
@@ -334,47 +334,28 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
   @Override
   public void alterDefinition(List<Alter.Command> commands, Map<String, Literal> settings)
       throws IOException {
-    alter(commands, List.of(), settings);
-  }
-
-  @Override
-  void addDefinitionAndRows(
-      AlterSteps steps,
-      List<Alter.Command> definition,
-      List<Alter.Command> rows,
-      Map<String, Literal> settings) {
-    steps.add(definition, () -> table.using(() -> alter(definition, rows, settings)));
+    alterAtOnce(commands, List.of(), false, settings);
   }
 
   /** A part goes through both in one pass, whose end carries out the TTL. A patch has its own. */
   @Override
-  void addRowsAndTtl(
-      AlterSteps steps,
+  protected void alterAtOnce(
       List<Alter.Command> definition,
       List<Alter.Command> rows,
-      Map<String, Literal> settings) {
-    steps.add(
-        definition,
-        () -> {
-          RowPlaces places = new RowPlaces(table, rows, settings);
-          table.using(
-              () -> {
-                List<Mutation> stored;
-                try (StatementLock.Held paused = pauseUpdates()) {
-                  places.requireUnpatched(table.partSet().active());
-                  places.checkBeforeWaiting();
-                  writePatches();
-                  stored = storeAlter(definition, rows, settings);
-                }
-                followAlter(stored, rows, settings);
-              });
-        });
-  }
-
-  private void alter(
-      List<Alter.Command> commands, List<Alter.Command> rows, Map<String, Literal> settings)
+      boolean ttlFollows,
+      Map<String, Literal> settings)
       throws IOException {
-    followAlter(storeAlter(commands, rows, settings), rows, settings);
+    List<Mutation> stored;
+    try (StatementLock.Held paused = ttlFollows ? pauseUpdates() : () -> {}) {
+      if (ttlFollows) {
+        RowPlaces places = new RowPlaces(table, rows, settings);
+        places.requireUnpatched(table.partSet().active());
+        places.checkBeforeWaiting();
+        writePatches();
+      }
+      stored = storeAlter(definition, rows, settings);
+    }
+    followAlter(stored, rows, settings);
   }
 
   /** Stores a change of the definition, and a mutation of rows that follows it, all or nothing. */
@@ -401,17 +382,20 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
       preflight.checkMutation(planned, after, pinned);
     }
     Cancellation.current().check();
+    PendingDefaults defaults = new PendingDefaults(table.definition(), commands, after);
     try (StatementLock.Held alone = mutating.holdBackOthers()) {
       while (true) {
         table.commits().writeLock().lock();
         try {
-          if (!mutating.mustFinishBefore(commands)) {
+          if (!mutating.mustFinishBefore(commands)
+              && (merges.stopped()
+                  || defaults.overtaking(mutating.unfinishedCommands()).isEmpty())) {
             return alterExclusively(commands, pinned, settings, preflight);
           }
         } finally {
           table.commits().writeLock().unlock();
         }
-        mutating.finishAll(); // one has come since the first wait, and no more can
+        mutating.finishAll(); // no more can come
       }
     }
   }
@@ -437,6 +421,8 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
     TranslationBasis.require(table, settings);
     Alteration alteration = Alteration.of(create(), commands, table.profile(), settings);
     mutating.refuseAffected(commands);
+    new PendingDefaults(table.definition(), commands, table.definition(alteration.create()))
+        .refuseOvertaking(mutating.unfinishedCommands());
     preflight.checkAlter(alteration, settings); // inserts went on during the first check
     if (TranslationBasis.isIn(settings)) {
       new UnstoredColumns(

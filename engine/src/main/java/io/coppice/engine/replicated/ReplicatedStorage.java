@@ -15,9 +15,11 @@ import io.coppice.engine.OptimizeOptions;
 import io.coppice.engine.Replication;
 import io.coppice.engine.ReplicationConfig;
 import io.coppice.engine.TableInsert;
+import io.coppice.engine.TableProtection;
 import io.coppice.engine.alter.Alteration;
 import io.coppice.engine.alter.Footprint;
 import io.coppice.engine.alter.MutationSettings;
+import io.coppice.engine.alter.PendingDefaults;
 import io.coppice.engine.alter.PendingExpiry;
 import io.coppice.engine.alter.RowRules;
 import io.coppice.engine.catalog.AmbiguousTimes;
@@ -110,6 +112,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * A replicated table. It checks and prepares statements as any table does, and commits them through
@@ -737,7 +741,67 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
   /** Changes the definition: settings and the comment here alone, as in ClickHouse. */
   @Override
   public void alterDefinition(List<Command> commands, Map<String, Literal> settings) {
+    alter(commands, List.of(), false, settings);
+  }
+
+  /**
+   * Merges of other programs could carry out a new TTL before the mutation, and {@link
+   * CheckedDefaults} needs the stored definition.
+   */
+  @Override
+  protected boolean commitsAtOnce(
+      List<Command> definition, List<Command> rows, Map<String, Literal> settings) {
+    return replica.allCurrent()
+        && !protocol.alters().classic()
+        && !definition.stream().allMatch(ReplicatedStorage::ofThisReplica)
+        && !CheckedDefaults.concern(definitionAfter(definition, settings), rows, settings);
+  }
+
+  @Override
+  protected void alterAtOnce(
+      List<Command> definition,
+      List<Command> rows,
+      boolean ttlFollows,
+      Map<String, Literal> settings) {
+    Alteration planned = Alteration.of(create(), definition, table.profile(), settings);
+    TableDefinition after = table.definition(planned.create());
+    checkRows(after, rows);
+    checkRows(after, definition.stream().filter(Alter.MaterializeTtl.class::isInstance).toList());
+    if (!planned.mutation().stream()
+        .allMatch(one -> ttlFollows && one instanceof Alter.MaterializeTtl)) {
+      new RowPlaces(table, rows, settings).checkBeforeRenaming();
+    }
+    table.refuseIfReadOnly("change rows of");
+    TableProtection.requireFewMutations(this, settings);
+    MutationSettings pins =
+        new MutationSettings(after, settings, context.resources().config().time());
+    alter(definition, rows.stream().map(pins::pinned).toList(), ttlFollows, settings);
+  }
+
+  private TableDefinition definitionAfter(List<Command> commands, Map<String, Literal> settings) {
+    return table.definition(
+        Alteration.of(table.create(), commands, store.profile(), settings).create());
+  }
+
+  private static List<Command> commandsOf(Map<String, MutationEntry> mutations) {
+    return new TreeMap<>(mutations)
+        .values().stream()
+            .flatMap(mutation -> mutation.parsedCommands().orElse(List.of()).stream())
+            .toList();
+  }
+
+  /**
+   * Commits a definition and a mutation of rows, if there is one.
+   *
+   * @param ttlFollows whether the new TTL must judge the rows as that mutation leaves them
+   */
+  private void alter(
+      List<Command> commands,
+      List<Command> rows,
+      boolean ttlFollows,
+      Map<String, Literal> settings) {
     Awaited awaited = awaited(settings, ChangeKeys.ALTER_SYNC);
+    Awaited ofRows = rows.isEmpty() ? awaited : awaited(settings, ChangeKeys.MUTATIONS_SYNC);
     List<Command> own = commands.stream().filter(ReplicatedStorage::ofThisReplica).toList();
     List<Command> shared = commands.stream().filter(command -> !ofThisReplica(command)).toList();
     if (!own.isEmpty()) {
@@ -773,40 +837,19 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
     // CLEAR takes its turn among the mutations; the rest holds as soon as it is committed.
     List<Command> atOnce =
         shared.stream().filter(command -> !(command instanceof Alter.ClearElement)).toList();
-    if (atOnce.stream().anyMatch(RowRules::waits)) {
-      protocol
-          .alters()
-          .finish(
-              mutation ->
-                  RowRules.affecting(
-                          table.definition(), atOnce, mutation.parsedCommands().orElse(List.of()))
-                      .isPresent(),
-              awaited.limit());
-    }
-    if (atOnce.stream().anyMatch(PendingExpiry::isSetBy)) {
-      protocol.alters().follow();
-      TableDefinition after =
-          table.definition(
-              Alteration.of(table.create(), shared, store.profile(), settings).create());
-      protocol
-          .alters()
-          .finish(
-              mutation ->
-                  ttlAwaiting(mutation, atOnce, after).isPresent()
-                      || beginsToClear(mutation, after),
-              awaited.limit());
-    }
-    if (atOnce.stream().anyMatch(Alter.RenameColumn.class::isInstance)) {
-      protocol
-          .alters()
-          .finish(
-              mutation ->
-                  RowRules.renamesCleared(atOnce, mutation.parsedCommands().orElse(List.of())),
-              awaited.limit());
-    }
+    finishOvertaken(shared, atOnce, ttlFollows, settings, awaited.limit());
+    RowPlaces places = new RowPlaces(table, rows, settings);
+    Optional<Alters.Needed> needed =
+        places.needed().map(read -> protocol.alters().needed(read, places::notFirst));
     Alters.Plan plan =
         new Alters.Plan() {
           private Optional<Tenure.Work> lastCheck = Optional.empty();
+          private Optional<Alters.Following> following = Optional.empty();
+
+          @Override
+          public Optional<Alters.Following> following() {
+            return following;
+          }
 
           @Override
           public Optional<Tenure.Work> lastCheck() {
@@ -822,25 +865,101 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
                 (id, mutation) ->
                     mutating.refuseAffected(
                         atOnce, id, mutation.parsedCommands().orElse(List.of())));
-            refuseEarlyTtl(atOnce, table.definition(alteration.create()), unfinished);
-            RowRules.refuseRenamingCleared(
-                unfinished.values().stream()
-                    .flatMap(mutation -> mutation.parsedCommands().orElse(List.of()).stream())
-                    .toList(),
-                alteration.mutation());
+            TableDefinition after = table.definition(alteration.create());
+            if (refuseEarlyTtl(atOnce, after, unfinished) && ttlFollows) {
+              throw ttlBeforeRows();
+            }
+            new PendingDefaults(table.definition(), atOnce, after)
+                .refuseOvertaking(commandsOf(unfinished));
+            RowRules.refuseRenamingCleared(commandsOf(unfinished), alteration.mutation());
             lastCheck =
-                requireConvertible(alteration, shared, unfinished, settings, awaited.limit());
+                requireConvertible(
+                    alteration,
+                    Stream.concat(shared.stream(), rows.stream()).toList(),
+                    unfinished,
+                    settings,
+                    awaited.limit());
             requireColumnsLeft(alteration);
-            PartFileRules.check(
-                table.definition(alteration.create()), table.directory().nameRules());
-            return new Alters.Change(alteration.create(), alteration.mutation());
+            PartFileRules.check(after, table.directory().nameRules());
+            if (rows.isEmpty()) {
+              return new Alters.Change(alteration.create(), alteration.mutation());
+            }
+            checkRows(after, rows);
+            new AlterPreflight(table).checkMutation(alteration, after, rows);
+            // A command that may carry out the TTL shares the pass of the rows, which ends with it.
+            Map<Boolean, List<Command>> expiring =
+                alteration.mutation().stream()
+                    .collect(
+                        Collectors.partitioningBy(
+                            one ->
+                                ttlFollows && PendingExpiry.isCarriedOutBy(List.of(one), after)));
+            boolean longer =
+                !expiring.get(true).isEmpty() && awaited.who().compareTo(ofRows.who()) > 0;
+            following =
+                Optional.of(
+                    new Alters.Following(
+                        Stream.concat(expiring.get(true).stream(), rows.stream()).toList(),
+                        longer ? awaited : ofRows));
+            return new Alters.Change(alteration.create(), expiring.get(false));
           }
         };
     try {
-      protocol.alters().run(plan, awaited);
+      protocol.alters().run(plan, needed, awaited);
     } finally {
       store.required.endCommit();
     }
+  }
+
+  /**
+   * Waits for the mutations that must not run under a new definition.
+   *
+   * @param ttlFollows whether the statement has a mutation that no TTL may come before
+   */
+  private void finishOvertaken(
+      List<Command> commands,
+      List<Command> atOnce,
+      boolean ttlFollows,
+      Map<String, Literal> settings,
+      Duration limit) {
+    boolean setsTtl = atOnce.stream().anyMatch(PendingExpiry::isSetBy);
+    boolean waits = atOnce.stream().anyMatch(RowRules::waits);
+    if (!setsTtl
+        && !waits
+        && atOnce.stream()
+            .noneMatch(one -> PendingDefaults.isSetBy(one) || one instanceof Alter.RenameColumn)) {
+      return;
+    }
+    Map<String, MutationEntry> unfinished = protocol.alters().unfinished();
+    if (unfinished.isEmpty()) {
+      return;
+    }
+    protocol.alters().follow();
+    TableDefinition before = table.definition();
+    TableDefinition after = definitionAfter(commands, settings);
+    boolean all =
+        new PendingDefaults(before, atOnce, after).overtaking(commandsOf(unfinished)).isPresent();
+    List<String> names = new ArrayList<>();
+    unfinished.forEach(
+        (name, mutation) -> {
+          List<Command> own = mutation.parsedCommands().orElse(List.of());
+          if (all
+              || (waits && RowRules.affecting(before, atOnce, own).isPresent())
+              || RowRules.renamesCleared(atOnce, own)
+              || ttlAwaiting(mutation, atOnce, after).isPresent()
+              || (setsTtl && beginsToClear(mutation, after))
+              || (ttlFollows && PendingExpiry.isCarriedOutBy(own, after))) {
+            names.add(name);
+          }
+        });
+    protocol.alters().finish(names, limit);
+  }
+
+  private static EngineException ttlBeforeRows() {
+    return EngineException.of(
+        ErrorCode.BAD_ARGUMENTS,
+        "the new TTL could expire rows before this statement has changed them, because an earlier"
+            + " mutation is not finished; see system.mutations, and run SYSTEM START MERGES if"
+            + " they are stopped");
   }
 
   private static Optional<Command> ttlAwaiting(
@@ -871,10 +990,7 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
       Map<String, MutationEntry> unfinished =
           protocol.tenures().during(tenure -> tenure.log().unfinished());
       if (refuseEarlyTtl(definition, after, unfinished)) {
-        throw EngineException.of(
-            ErrorCode.BAD_ARGUMENTS,
-            "the new TTL could expire rows before this statement has changed them, because merges"
-                + " are stopped; run SYSTEM START MERGES first");
+        throw ttlBeforeRows();
       }
     }
   }

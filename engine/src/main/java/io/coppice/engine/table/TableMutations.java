@@ -742,7 +742,7 @@ public final class TableMutations {
   }
 
   /** The commands of the unfinished mutations, in their order. */
-  List<Command> unfinishedCommands() {
+  public List<Command> unfinishedCommands() {
     return unfinished().stream().flatMap(one -> one.commands().orElse(List.of()).stream()).toList();
   }
 

@@ -11,6 +11,7 @@ import io.coppice.engine.alter.MutationSettings;
 import io.coppice.engine.alter.RowRules;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.merge.mutate.MutationChain;
 import io.coppice.merge.mutate.MutationOptions;
 import io.coppice.merge.mutate.UpdatedRows;
@@ -118,7 +119,27 @@ public final class TableUpdates {
                 changesExpiry(table.definition(), update)
                     ? Optional.of(
                         "a patch cannot change when rows expire; use ALTER TABLE … UPDATE")
-                    : Optional.empty());
+                    : Optional.empty())
+        .or(() -> unstoredInput(update));
+  }
+
+  /** A patch has the same columns for all parts, so it cannot follow a default that some lack. */
+  private Optional<String> unstoredInput(Alter.Update update) {
+    TableState.Present present = table.present();
+    return TableDependencies.of(present.definition())
+        .renewedAfter(
+            assigned(update),
+            column ->
+                table.partSet().active().stream()
+                    .filter(part -> !part.name().patch())
+                    .anyMatch(part -> !present.seen(part, List.of()).holds(column.name())))
+        .stream()
+        .filter(column -> column.defaultKind() == DefaultKind.DEFAULT)
+        .findFirst()
+        .map(
+            column ->
+                "a patch cannot renew what is computed from column %s, which some parts lack; use ALTER TABLE … UPDATE"
+                    .formatted(column.name()));
   }
 
   private static boolean changesExpiry(TableDefinition table, Alter.Update update) {
