@@ -25,7 +25,7 @@ class DeletionsTest {
       FileListExchange FileStore FileStream FirstStart FreedNames IncrementNotes CommitRecords
       KeptParts LeavingWitness LinkedParts Links Listing LocalDisk LocalFiles LostParts MergeExecutor
       MergeTask MetadataFiles MutationChain MutationTask Mutations NewTables ObjectDisk
-      OfflineInserts PartAdaptation PartBuilder PartCopier PartImport PartMove PartReceiver
+      OfflineInserts PartIntake PartBuilder PartCopier PartImport PartMove PartReceiver
       PartRegistry PendingAppend LocalInserts ProjectionList ProjectionTask Publishing Ranges
       Receipts Rejoining ReplicaStore ReplicatedInsertBatch ReplicatedTable RestoreFile
       RestoreJob RestorePhase RestoreReceipts RestoreStaging RowSources S3Bucket S3Files S3Lock

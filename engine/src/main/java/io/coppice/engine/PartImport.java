@@ -3,12 +3,10 @@ package io.coppice.engine;
 import io.coppice.base.check.Check;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.LocalDisk;
-import io.coppice.base.disk.WritableFile;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.error.IoFailures;
 import io.coppice.base.hash.Hash128;
-import io.coppice.engine.disks.TableDisks;
 import io.coppice.engine.mergetree.AbstractMergeTreeStorage;
 import io.coppice.engine.mergetree.MergeTreeStorage;
 import io.coppice.engine.producer.ProducerState;
@@ -16,30 +14,22 @@ import io.coppice.engine.producer.ProducerTree;
 import io.coppice.engine.replicated.ReplicatedStorage;
 import io.coppice.engine.runtime.Cleanup;
 import io.coppice.engine.runtime.IoAction;
+import io.coppice.engine.table.PartIntake;
 import io.coppice.engine.table.PartitionCommands;
 import io.coppice.engine.table.TableState;
 import io.coppice.engine.view.RunningInserts;
 import io.coppice.engine.view.ViewStorage;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.PartKeys;
-import io.coppice.language.type.DataType;
 import io.coppice.parts.name.PartName;
-import io.coppice.parts.projection.Projection;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.set.PartSetSettings;
-import io.coppice.parts.table.ColumnDefinition;
-import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableSettings;
 import io.coppice.parts.write.PartBuilder;
 import io.coppice.parts.write.WrittenPart;
 import io.coppice.replicated.producer.PositionChange;
 import io.coppice.replicated.znode.PartHeader;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.ByteBuffer;
-import java.nio.file.AccessDeniedException;
-import java.nio.file.FileSystemException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -66,12 +56,12 @@ import java.util.stream.Collectors;
  * behind.
  */
 public final class PartImport implements AutoCloseable {
-  private static final int COPY_BYTES = 1 << 20;
 
   private final AbstractMergeTreeStorage storage;
   private final TableState table;
   private final TableState.Present begun;
   private final InsertSettings settings;
+  private final PartIntake intake;
   private final String temporary;
   private final List<WrittenPart> parts = new ArrayList<>();
   private final List<String> contents = new ArrayList<>();
@@ -85,6 +75,7 @@ public final class PartImport implements AutoCloseable {
     this.table = storage.state();
     this.begun = table.present();
     this.settings = settings;
+    this.intake = new PartIntake(table);
     this.temporary = table.temporary();
   }
 
@@ -148,12 +139,10 @@ public final class PartImport implements AutoCloseable {
             built.text(),
             PartSetSettings.of(begun.definition()).hints(),
             table.allocator());
-    requireColumns(part);
-    requireProjections(part);
     String content = PartHeader.of(source).blockId(name.partition());
     boolean taken = false;
     try {
-      take(directory, part, path(name));
+      intake.imported(directory, part, path(name), name);
       taken = true;
     } finally {
       if (!taken) {
@@ -167,120 +156,8 @@ public final class PartImport implements AutoCloseable {
     return part.rowCount();
   }
 
-  private void requireColumns(LoadedPart part) {
-    Map<String, DataType> wanted = new LinkedHashMap<>();
-    for (ColumnDefinition column : begun.definition().storedColumns()) {
-      wanted.put(column.name(), column.type());
-    }
-    if (!wanted.equals(part.columns())) {
-      throw EngineException.of(
-          ErrorCode.INCOMPATIBLE_COLUMNS,
-          "part %s has other columns or types than table %s; build it by the import's recipe",
-          part.name(),
-          table.name().text());
-    }
-  }
-
-  /** The directories of the projections that a part lists. */
-  private static List<String> projections(LoadedPart part) {
-    return part.checksums().stream()
-        .flatMap(sums -> sums.files().keySet().stream())
-        .filter(LoadedPart::isProjectionDirectory)
-        .toList();
-  }
-
-  private void requireProjections(LoadedPart part) {
-    for (String directory : projections(part)) {
-      if (Projection.supported(begun.definition()).stream()
-          .noneMatch(own -> own.directory().equals(directory) && fits(part, own))) {
-        throw EngineException.of(
-            ErrorCode.ILLEGAL_PROJECTION,
-            "%s of part %s is damaged, or is no projection of table %s; build the part by the import's recipe",
-            directory,
-            part.name(),
-            table.name().text());
-      }
-    }
-  }
-
-  /** A part does not say by which definition its projection was built, so the rows must tell. */
-  private boolean fits(LoadedPart part, Projection projection) {
-    TableDefinition definition = begun.definition();
-    return projection.in(part, definition, table.allocator()).filter(projection::whole).isPresent()
-        && TableCheck.faults(table, definition, part, projection).isEmpty();
-  }
-
   private String path(PartName part) {
     return temporary + "_" + part.text();
-  }
-
-  private void take(Path from, LoadedPart part, String to) throws IOException {
-    try (TableDisks.Reservation space =
-        table.disks().reserveNew(begun.definition(), part.sizeBytes(), part.ttl())) {
-      space.directory().createDirectories(to);
-      fill(from, part, to);
-    }
-  }
-
-  private void fill(Path from, LoadedPart part, String to) throws IOException {
-    Disk own = table.directory().within(to);
-    TableSettings durability = begun.definition().settings();
-    for (String file : part.files().keySet()) {
-      linkOrCopy(from, own, file, durability.fsyncAfterInsert());
-    }
-    for (String directory : projections(part)) {
-      own.createDirectories(directory);
-      for (Disk.Entry file : part.disk().list(directory)) {
-        linkOrCopy(from, own, directory + "/" + file.name(), durability.fsyncAfterInsert());
-      }
-      if (durability.fsyncPartDirectory()) {
-        own.syncDirectory(directory);
-      }
-    }
-    if (durability.fsyncPartDirectory()) {
-      own.syncDirectory("");
-      table.directory().syncDirectory("");
-    }
-  }
-
-  private static void linkOrCopy(Path from, Disk to, String file, boolean sync) throws IOException {
-    if (!linked(from.resolve(file), to, file, sync)) {
-      copy(from.resolve(file), to, file, sync);
-    }
-  }
-
-  private static boolean linked(Path from, Disk to, String file, boolean sync) throws IOException {
-    if (!(to instanceof LocalDisk local)) {
-      return false;
-    }
-    try {
-      Files.createLink(local.root().resolve(file), from);
-    } catch (FileSystemException | UnsupportedOperationException e) {
-      return false; // another file system or owner; the copy reports what else may be wrong
-    }
-    try {
-      if (sync) {
-        to.syncFile(file); // the builder has synced it, but it may have been copied since
-      }
-      return true;
-    } catch (AccessDeniedException e) {
-      to.delete(file);
-      return false;
-    }
-  }
-
-  private static void copy(Path from, Disk to, String file, boolean sync) throws IOException {
-    try (InputStream in = Files.newInputStream(from);
-        WritableFile out = to.create(file)) {
-      for (byte[] bytes = in.readNBytes(COPY_BYTES);
-          bytes.length > 0;
-          bytes = in.readNBytes(COPY_BYTES)) {
-        out.write(ByteBuffer.wrap(bytes));
-      }
-      if (sync) {
-        out.sync();
-      }
-    }
   }
 
   /** For each part so far, a text that is equal for parts with equal bytes. */

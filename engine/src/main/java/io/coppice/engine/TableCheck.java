@@ -4,6 +4,7 @@ import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.object.MissingObject;
 import io.coppice.engine.store.PartitionIds;
+import io.coppice.engine.table.PartIntake;
 import io.coppice.engine.table.PartitionCommands;
 import io.coppice.engine.table.TableState;
 import io.coppice.language.statement.PartitionId;
@@ -12,10 +13,8 @@ import io.coppice.parts.inspect.InspectionReport;
 import io.coppice.parts.inspect.PartInspector;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.projection.Projection;
-import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSnapshot;
-import io.coppice.parts.table.DeclaredProjections;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.replicated.replica.SharedParts;
 import io.coppice.replicated.table.ReplicatedTable;
@@ -110,7 +109,7 @@ public final class TableCheck {
     List<String> faults = new ArrayList<>(report.faults().stream().map(Fault::text).toList());
     if (asTable && faults.isEmpty()) {
       for (Projection projection : Projection.supported(definition)) {
-        faults(table, definition, held.loaded().orElseThrow(), projection)
+        PartIntake.projectionFaults(table, definition, held.loaded().orElseThrow(), projection)
             .forEach(fault -> faults.add(projection.directory() + ": " + fault));
       }
     }
@@ -118,27 +117,5 @@ public final class TableCheck {
       table.hooks().damaged(part);
     }
     return new Result(part, faults.isEmpty(), String.join("; ", faults));
-  }
-
-  /** A projection that queries may read is checked as a part is, and must have no rows too many. */
-  static List<String> faults(
-      TableState table, TableDefinition definition, LoadedPart part, Projection projection) {
-    Optional<LoadedPart> own = projection.in(part, definition, table.allocator());
-    if (own.isEmpty()
-        || definition.declaredProjections().afterFolding() == DeclaredProjections.Mode.IGNORE) {
-      return List.of();
-    }
-    long rows = own.get().rowCount();
-    if (rows > part.rowCount()
-        || rows < part.rowCount() && !projection.aggregating() && !part.masked()) {
-      return List.of("it has " + rows + " rows, and its part has " + part.rowCount());
-    }
-    return PartInspector.of(own.get().disk(), "all_1_1_0")
-        .table(projection.table())
-        .inspect(table.allocator(), Cancellation.current()::check)
-        .faults()
-        .stream()
-        .map(Fault::text)
-        .toList();
   }
 }

@@ -17,6 +17,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Copies the parts of a FREEZE to {@code detached/} and attaches them, as backup tools do. */
 @Tag("extended")
@@ -196,5 +198,36 @@ class FrozenPartsTest {
     Files.writeString(copyTo("t").resolve("all_1_1_0").resolve(FrozenFile.NAME), "format");
     assertThatThrownBy(() -> run("ALTER TABLE t ATTACH PARTITION ALL"))
         .hasMessageContaining("copy the frozen part again");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "SYSTEM START MERGES t",
+        "SYSTEM STOP MERGES t",
+        "ALTER TABLE t APPLY PATCHES SETTINGS mutations_sync = 0",
+        "ALTER TABLE t RENAME COLUMN y TO z SETTINGS alter_sync = 0",
+        "OPTIMIZE TABLE t FINAL",
+        "UPDATE t SET y = 0 WHERE k = 2"
+      })
+  void hasTheValuesOfItsPatches(String beforeTheFreeze) throws IOException {
+    run(
+        "CREATE TABLE t"
+            + COLUMNS
+            + "PARTITION BY k % 2 ORDER BY k SETTINGS enable_block_number_column = 1, enable_block_offset_column = 1",
+        ROWS,
+        "INSERT INTO t VALUES (3, 30, 500), (5, 50, 600)",
+        "UPDATE t SET x = x + 1 WHERE k < 4",
+        "DELETE FROM t WHERE k = 5 SETTINGS lightweight_delete_mode = 'lightweight_update_force'");
+    assertThat(
+            numbers(
+                    "SELECT toInt32(count()) FROM system.parts WHERE active AND name LIKE 'patch-%'")
+                .get(0))
+        .isPositive();
+    run(beforeTheFreeze, FREEZE, "CREATE TABLE u AS t");
+    for (String table : List.of("t", "u")) {
+      attachTo(table);
+      assertThat(numbers("SELECT x FROM " + table + " ORDER BY k")).containsExactly(21, 11, 31);
+    }
   }
 }

@@ -22,8 +22,8 @@ import io.coppice.engine.resources.EngineResources;
 import io.coppice.engine.storage.StoragePolicy;
 import io.coppice.engine.store.PartitionIds;
 import io.coppice.engine.store.UnfinishedRestore;
-import io.coppice.engine.table.PartAdaptation;
 import io.coppice.engine.table.PartCopier;
+import io.coppice.engine.table.PartIntake;
 import io.coppice.engine.table.RestoredParts;
 import io.coppice.engine.table.SharedTables;
 import io.coppice.engine.table.TableState;
@@ -394,7 +394,7 @@ record TableRestores(
     table.using(
         () -> {
           Map<PartName, String> ready = new LinkedHashMap<>();
-          PartAdaptation adaptation = new PartAdaptation(table);
+          PartIntake intake = new PartIntake(table);
           // Parts are rewritten with the table's settings, which say whether files are synced.
           TableDefinition original =
               definition(wanted.create()).with(table.definition().settings());
@@ -406,7 +406,7 @@ record TableRestores(
               Scratch place = part.scratch().orElse(scratch);
               String path = mutated(table, objects, original, part, place);
               table.disks().take(table.definition(), place.disk(), path, directory);
-              adaptation.redefined(wanted.create(), original, directory, part.name());
+              intake.staged(wanted.create(), original, directory, part.name());
             }
             table.directory().syncDirectory("");
             RestoredParts.Admission admission =
@@ -442,11 +442,11 @@ record TableRestores(
       Scratch scratch)
       throws IOException {
     List<Alter.Command> defaults =
-        PartAdaptation.keepingDefaults(original, table.definition(), scratch.disk(), part.path());
+        PartIntake.keepingDefaults(original, table.definition(), scratch.disk(), part.path());
     TableDefinition definition =
         expressions(original).equals(expressions(table.definition()))
             ? table.definition()
-            : PartAdaptation.withoutOtherTtl(original, table.definition());
+            : PartIntake.withoutOtherTtl(original, table.definition());
     List<Alter.Command> commands =
         Stream.concat(
                 part.pending().stream().filter(one -> table.concerns(one, part.name(), definition)),

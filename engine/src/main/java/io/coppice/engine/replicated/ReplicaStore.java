@@ -26,7 +26,7 @@ import io.coppice.engine.store.ReplicaSchema;
 import io.coppice.engine.table.AlterPreflight;
 import io.coppice.engine.table.DetachedHistory;
 import io.coppice.engine.table.MutationLookups;
-import io.coppice.engine.table.PartAdaptation;
+import io.coppice.engine.table.PartIntake;
 import io.coppice.engine.table.RowPlaces;
 import io.coppice.engine.table.SharedTables;
 import io.coppice.engine.table.StableColumns;
@@ -777,7 +777,7 @@ final class ReplicaStore implements LocalTable {
       return part;
     }
     LoadedPart written =
-        new PartAdaptation(table).inserted(part.directory(), part.like(), now, commands);
+        new PartIntake(table).inserted(part.directory(), part.like(), now, commands);
     rewritten.put(part.directory(), now);
     return part.rewritten(written.compact(), PartHeader.of(directory().within(part.directory())));
   }

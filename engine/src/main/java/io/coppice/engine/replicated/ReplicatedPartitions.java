@@ -10,8 +10,8 @@ import io.coppice.coordination.Read;
 import io.coppice.engine.Replication;
 import io.coppice.engine.runtime.Cleanup;
 import io.coppice.engine.store.PartitionIds;
-import io.coppice.engine.table.PartAdaptation;
 import io.coppice.engine.table.PartCopier;
+import io.coppice.engine.table.PartIntake;
 import io.coppice.engine.table.PartitionCommands;
 import io.coppice.engine.table.ReplicaHooks;
 import io.coppice.engine.table.TableState;
@@ -193,8 +193,7 @@ public final class ReplicatedPartitions {
     return (definition.indexes().isEmpty() && definition.projections().isEmpty())
             || own.same(source)
         ? Optional.empty()
-        : PartAdaptation.clash(
-            table, source.appliedTo(table.create()), own.appliedTo(table.create()));
+        : PartIntake.clash(table, source.appliedTo(table.create()), own.appliedTo(table.create()));
   }
 
   /** Commits directories of detached/ as an insert would; each goes when it is known to be in. */
@@ -305,9 +304,9 @@ public final class ReplicatedPartitions {
       Runnable check = () -> requireNotRecomputed(begun);
       for (String detached : directories) {
         List<ListedPart> entry = sharedEntry(detached);
-        PartAdaptation adaptation = new PartAdaptation(table, settings);
-        parts.add(copyOfDetached(detached, entry, copies, adaptation));
-        if (adaptation.readsDefaults()) {
+        PartIntake intake = new PartIntake(table, settings);
+        parts.add(copyOfDetached(detached, entry, copies, intake));
+        if (intake.readsDefaults()) {
           check = () -> requireSchema(schema);
         }
       }
@@ -390,9 +389,9 @@ public final class ReplicatedPartitions {
   }
 
   private NewPart copyOfDetached(
-      String detached, List<ListedPart> entry, List<String> copies, PartAdaptation adaptation)
+      String detached, List<ListedPart> entry, List<String> copies, PartIntake intake)
       throws IOException {
-    PartName old = adaptation.detachedName(detached);
+    PartName old = intake.detachedName(detached);
     // 18.16 leaves the mutation in the name, which is right if there was no other since.
     boolean kept =
         store.settings().classic()
@@ -408,8 +407,8 @@ public final class ReplicatedPartitions {
     copies.add(directory);
     boolean adapted =
         entry.isEmpty()
-            ? adaptation.detached(detached, old, directory)
-            : adaptation.detached(detached, old, directory, missedByShared(detached, adaptation));
+            ? intake.detached(detached, old, directory)
+            : intake.detached(detached, old, directory, missedByShared(detached, intake));
     if (!adapted) {
       SecondNames.ofDirectory(table.directory(), "detached/" + detached, directory);
     }
@@ -417,7 +416,7 @@ public final class ReplicatedPartitions {
   }
 
   /** The part may have come here after the ALTERs that it has missed, so its version tells them. */
-  private List<Alter.Command> missedByShared(String detached, PartAdaptation adaptation)
+  private List<Alter.Command> missedByShared(String detached, PartIntake intake)
       throws IOException {
     int version = MetadataVersionFile.of(table.directory().within("detached/" + detached));
     SchemaHistory history = store.history();
@@ -429,7 +428,7 @@ public final class ReplicatedPartitions {
             .filter(one -> version < one.alterVersion() && one.alterVersion() <= history.version())
             .flatMap(one -> one.parsedCommands().orElse(List.of()).stream())
             .toList();
-    missed.addAll(adaptation.recomputations(detached, ofAlters));
+    missed.addAll(intake.recomputations(detached, ofAlters));
     if (version < history.version() && !table.definition().ttl().isEmpty()) {
       missed.add(new Alter.MaterializeTtl(Optional.empty()));
     }
@@ -461,12 +460,6 @@ public final class ReplicatedPartitions {
     LoadedPart part =
         LoadedPart.open(
             files, like.text(), PartSetSettings.of(table.definition()).hints(), table.allocator());
-    if (part.markFormat().rows() && !table.definition().settings().adaptive()) {
-      throw replica.error(
-          ErrorCode.BAD_ARGUMENTS,
-          "can't take a part of partition %s: it has adaptive granularity, the table has not, and old replicas could not read it; use INSERT SELECT",
-          like.partition());
-    }
     if (replica.partForms().before(PartForms.of(part))) {
       replica.log(
           Level.WARNING,
@@ -556,9 +549,7 @@ public final class ReplicatedPartitions {
               && part.loaded().orElseThrow().rowCount() > 0) {
             String directory = replica.registry().temporary("tmp_replace_from", part.name());
             directories.add(directory);
-            new PartCopier(from).requireNoPatches(part);
-            new PartCopier(from).copy(part, table, directory);
-            new PartAdaptation(table, settings).copied(from, directory, part.name());
+            new PartIntake(table, settings).copy(from, part, directory, part.name());
             parts.add(
                 taken(directory, PartitionCommands.copiedName(from, part.name(), table), false));
           }

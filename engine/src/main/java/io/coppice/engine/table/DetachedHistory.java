@@ -240,7 +240,7 @@ public final class DetachedHistory {
 
   /** What the commands of some ALTERs compute again, under the columns' names after the last. */
   public static List<Command> recomputing(List<Command> commands) {
-    List<Command> kept = new ArrayList<>(PartAdaptation.recomputing(commands));
+    List<Command> kept = new ArrayList<>(PartIntake.recomputing(commands));
     commands.stream().filter(Alter.MaterializeTtl.class::isInstance).limit(1).forEach(kept::add);
     return kept;
   }

@@ -153,12 +153,11 @@ public final class PartitionCommands {
     }
 
     /** A part of {@code detached/} comes back, as the table's definition is now. */
-    void attachDetached(TableState table, PartAdaptation adaptation, String detached)
-        throws IOException {
-      PartName old = adaptation.detachedName(detached);
+    void attachDetached(TableState table, PartIntake intake, String detached) throws IOException {
+      PartName old = intake.detachedName(detached);
       String adapted = table.temporary();
       temporary.add(new Directory(table, adapted));
-      if (!adaptation.detached(detached, old, adapted)) {
+      if (!intake.detached(detached, old, adapted)) {
         attach(table, "detached/" + detached, old);
         return;
       }
@@ -184,14 +183,12 @@ public final class PartitionCommands {
         throws IOException {
       long block = to.nextBlock();
       PartName old = copiedName(from, part.name(), to);
-      requireGranularityFits(part, to);
+
       PartName name = new PartName(old.partition(), block, block, old.level(), 0, old.days());
       String directory = CLONING + name.text();
       temporary.add(new Directory(to, directory));
       to.directory().deleteRecursively(directory);
-      new PartCopier(from).requireNoPatches(part);
-      new PartCopier(from).copy(part, to, directory);
-      new PartAdaptation(to, settings).copied(from, directory, name);
+      new PartIntake(to, settings).copy(from, part, directory, name);
       admit(to, directory, name);
       return name;
     }
@@ -840,9 +837,9 @@ public final class PartitionCommands {
           change(
               List.of(table),
               change -> {
-                PartAdaptation adaptation = new PartAdaptation(table, settings);
+                PartIntake intake = new PartIntake(table, settings);
                 for (String directory : chosen) {
-                  change.attachDetached(table, adaptation, directory);
+                  change.attachDetached(table, intake, directory);
                 }
               });
         });
@@ -870,9 +867,7 @@ public final class PartitionCommands {
         change -> {
           change.unique = unique;
           Map<PartName, PartName> names = new LinkedHashMap<>();
-          PartAdaptation adaptation = new PartAdaptation(table);
           for (Map.Entry<PartName, String> part : parts.entrySet()) {
-            adaptation.adopted(part.getValue(), part.getKey());
             names.put(part.getKey(), change.attach(table, part.getValue(), part.getKey()));
           }
           change.files.putAll(receipt.prepare(names));
@@ -891,9 +886,7 @@ public final class PartitionCommands {
           for (Part part : withRows(table, name -> replaced.test(name.partition()))) {
             change.drop(table, part);
           }
-          PartAdaptation adaptation = new PartAdaptation(table);
           for (Map.Entry<PartName, String> part : parts.entrySet()) {
-            adaptation.adopted(part.getValue(), part.getKey());
             names.add(change.attach(table, part.getValue(), part.getKey()));
           }
           names.stream()
@@ -1056,17 +1049,6 @@ public final class PartitionCommands {
                 }
               });
         });
-  }
-
-  public static void requireGranularityFits(Part part, TableState to) {
-    if (part.loaded().orElseThrow().markFormat().rows() && !to.definition().settings().adaptive()) {
-      throw EngineException.of(
-          ErrorCode.BAD_ARGUMENTS,
-          "part %s has adaptive granularity and table %s has index_granularity_bytes = 0; use"
-              + " INSERT SELECT",
-          part.name(),
-          to.name().text());
-    }
   }
 
   /** Parts of one table are parts of another when both have the same columns and keys. */

@@ -188,12 +188,12 @@ public final class UnstoredColumns {
 
   /** A part with a reason in its name was not detached by a user. */
   private void checkDetached() throws IOException {
-    PartAdaptation adaptation = new PartAdaptation(table);
+    PartIntake intake = new PartIntake(table);
     for (String part : table.partSet().detached()) {
       if (DetachedName.tryParse(part)
               .filter(name -> name.reason().isEmpty() && !name.part().patch())
               .isPresent()
-          && adaptation.lacksAny(part, revalued)) {
+          && intake.lacksAny(part, revalued)) {
         throw EngineException.of(
             ErrorCode.NOT_IMPLEMENTED,
             "detached part %s of table %s does not store a column, and would take its new default; attach or drop it first, or set %s = 1",

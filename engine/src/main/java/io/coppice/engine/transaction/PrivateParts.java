@@ -6,8 +6,7 @@ import io.coppice.base.duty.Cancellation;
 import io.coppice.engine.disks.TableDisks;
 import io.coppice.engine.mergetree.AbstractMergeTreeStorage;
 import io.coppice.engine.store.Mutations;
-import io.coppice.engine.table.PartAdaptation;
-import io.coppice.engine.table.PartitionCommands;
+import io.coppice.engine.table.PartIntake;
 import io.coppice.engine.table.TableState;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Alter;
@@ -183,11 +182,11 @@ final class PrivateParts {
   /** Copies a part that another table has as it reads. */
   Part copy(PrivateParts from, Part part, PartName name, Map<String, Literal> settings)
       throws IOException {
-    PartitionCommands.requireGranularityFits(part, table);
+
     String copy = table.temporary();
     try {
       table.disks().copy(schema.definition(), from.table.disks(), from.directory(part), copy);
-      new PartAdaptation(table, settings).copied(from.table, copy, name);
+      new PartIntake(table, settings).copied(from.table, copy, name);
     } catch (IOException | RuntimeException | Error e) {
       table.deleteTemporary(copy);
       throw e;

@@ -1,12 +1,15 @@
 package io.coppice.engine.table;
 
 import io.coppice.base.disk.Disk;
+import io.coppice.base.disk.DiskPath;
+import io.coppice.base.disk.LocalDisk;
 import io.coppice.base.disk.SecondNames;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Replication;
 import io.coppice.engine.alter.EnumChanges;
+import io.coppice.engine.disks.TableDisks;
 import io.coppice.engine.store.ReplicaSchema;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.ChangeKeys;
@@ -23,20 +26,28 @@ import io.coppice.merge.mutate.MutationTask;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.format.ColumnsFile;
 import io.coppice.parts.format.PackedFile;
+import io.coppice.parts.inspect.Fault;
+import io.coppice.parts.inspect.PartInspector;
 import io.coppice.parts.name.FileNames;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.projection.Projection;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.scan.Scan;
 import io.coppice.parts.scan.VirtualColumns;
+import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSetSettings;
 import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.parts.table.DeclaredProjections;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableDependencies;
 import io.coppice.parts.write.FrozenFile;
 import io.coppice.parts.write.PartChange;
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -52,16 +63,17 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Makes a part that comes from outside a table fit the table's present definition. It applies the
- * ALTERs that the part missed while it was detached, and converts columns of other types. The
- * original is never changed. Confined to one thread.
+ * Takes a part from outside a table: from {@code detached/}, another table, a backup or an import.
+ * Each route brings the files durably into the table's directory, and ends in {@link #admit}. The
+ * part then fits the table's present definition. The original is never changed. Confined to one
+ * thread.
  */
-public final class PartAdaptation {
-  private static final System.Logger LOG = System.getLogger(PartAdaptation.class.getName());
+public final class PartIntake {
+  private static final System.Logger LOG = System.getLogger(PartIntake.class.getName());
 
   private final TableState table;
   private final TableDefinition definition;
-  private final DetachedHistory history;
+  private Optional<DetachedHistory> history = Optional.empty();
   private final Map<String, Optional<FrozenPart>> frozen = new HashMap<>();
 
   private final boolean allowsLoss;
@@ -69,18 +81,24 @@ public final class PartAdaptation {
   private final boolean standard;
   private boolean readsDefaults;
 
-  public PartAdaptation(TableState table) throws IOException {
+  public PartIntake(TableState table) {
     this(table, Map.of());
   }
 
   /** For a statement, whose settings may let a conversion change values. */
-  public PartAdaptation(TableState table, Map<String, Literal> settings) throws IOException {
+  public PartIntake(TableState table, Map<String, Literal> settings) {
     this.allowsLoss = ChangeKeys.COPPICE_ALLOW_VALUE_LOSS.in(settings);
     this.standard = TranslationBasis.isIn(settings) || QueryKeys.STANDARD_SQL.in(settings);
     this.forced = ChangeKeys.COPPICE_ALLOW_ROW_LOSS.in(settings);
     this.table = table;
     this.definition = table.definition();
-    this.history = DetachedHistory.read(table.directory());
+  }
+
+  private DetachedHistory history() throws IOException {
+    if (history.isEmpty()) {
+      history = Optional.of(DetachedHistory.read(table.directory()));
+    }
+    return history.get();
   }
 
   /**
@@ -111,11 +129,14 @@ public final class PartAdaptation {
         FrozenFile.remove(table.directory().within(to), table.allocator());
         Optional<FrozenPart> foreign = foreign(detached);
         if (foreign.isPresent()) {
+          TableDefinition source = table.definition(foreign.get().create());
+          if (!forced) {
+            requireSameKeys(source);
+            requireSameGranules(foreign.get().create().name(), source, to, name);
+          }
           missed =
-              Stream.concat(
-                      fromAnotherTable(foreign.get(), to, name).stream(),
-                      history.missedBy(detached).stream())
-                  .toList();
+              fromAnotherTable(foreign.get().create(), source, foreign.get().pending(), to, name);
+          missed.addAll(history().missedBy(detached));
         }
       }
       LoadedPart part = open(copied ? to : from, name, definition);
@@ -124,18 +145,188 @@ public final class PartAdaptation {
       if (!allowsLoss) {
         requireValuesKept(part, commands);
       }
-      commands.addAll(dropRowIds(part.columns().keySet()));
-      if (!commands.isEmpty() && copied) {
-        replace(to, name, commands, definition);
-      } else if (!commands.isEmpty()) {
-        rewrite(part, from, to, commands, definition);
-      }
-      boolean written = copied || !commands.isEmpty();
-      requireChecks(written ? to : from, name);
-      return written;
+      return admit(copied ? to : from, to, name, commands);
     } catch (EngineException e) {
       throw e.within("can't attach " + from);
     }
+  }
+
+  /**
+   * Adds a copy of another table's part, with the changes that it has yet to get there.
+   *
+   * @param to a directory of the table's that does not exist
+   */
+  public void copy(TableState source, Part part, String to, PartName name) throws IOException {
+    new PartCopier(source).requireNoPatches(part);
+    new PartCopier(source).copy(part, table, to);
+    copied(source, to, name);
+  }
+
+  /** Takes a part of another table that lies durably in a temporary directory of this one. */
+  public void copied(TableState source, String directory, PartName name) throws IOException {
+    requireMarksFit(directory, name);
+    requireSameGranules(source.name(), source.definition(), directory, name);
+    staged(source.create(), source.definition(), directory, name);
+  }
+
+  /**
+   * Takes a part that lies durably in a temporary directory, and has the table's columns and keys.
+   *
+   * @param original the definition of the source, in which the same ALIAS may have other values
+   */
+  public void staged(CreateTable source, TableDefinition original, String directory, PartName name)
+      throws IOException {
+    admit(
+        directory, directory, name, fromAnotherTable(source, original, List.of(), directory, name));
+  }
+
+  /**
+   * Takes a part that another process has built for this table, by hard links or else by a copy.
+   *
+   * @param from the directory of {@code part}
+   */
+  public void imported(Path from, LoadedPart part, String to, PartName name) throws IOException {
+    requireColumns(part);
+    List<String> files = new ArrayList<>(part.files().keySet());
+    for (String projection : checkedProjections(part)) {
+      part.disk().list(projection).forEach(file -> files.add(projection + "/" + file.name()));
+    }
+    try (TableDisks.Reservation space =
+        table.disks().reserveNew(definition, part.sizeBytes(), part.ttl())) {
+      space.directory().createDirectories(to);
+      link(from, files, part.disk(), table.directory().within(to));
+    }
+    table.directory().syncDirectory("");
+    admit(to, to, name, List.of());
+  }
+
+  private void link(Path from, List<String> files, Disk source, Disk to) throws IOException {
+    Set<String> directories = new LinkedHashSet<>(Set.of(""));
+    for (String file : files) {
+      if (directories.add(DiskPath.parent(file))) {
+        to.createDirectories(DiskPath.parent(file));
+      }
+      if (!(to instanceof LocalDisk local && linked(from.resolve(file), local, file))) {
+        SecondNames.copy(source, file, to, file);
+      }
+    }
+    for (String directory : directories) {
+      to.syncDirectory(directory);
+    }
+  }
+
+  /** False for another file system or owner. The copy then reports what else may be wrong. */
+  private boolean linked(Path from, LocalDisk to, String file) throws IOException {
+    try {
+      Files.createLink(to.root().resolve(file), from);
+    } catch (FileSystemException | UnsupportedOperationException e) {
+      return false;
+    }
+    try {
+      if (definition.settings().fsyncAfterInsert()) {
+        to.syncFile(file); // the builder has synced it, but it may have been copied since
+      }
+      return true;
+    } catch (AccessDeniedException e) {
+      to.delete(file);
+      return false;
+    }
+  }
+
+  /**
+   * Rewrites a part by some commands, and checks the result. Every route ends here.
+   *
+   * @param to gets the result, if there are commands. It may be {@code from}
+   * @return whether the part is in {@code to}
+   */
+  private boolean admit(String from, String to, PartName name, List<Command> changes)
+      throws IOException {
+    List<Command> commands = new ArrayList<>(changes);
+    commands.addAll(dropRowIds(columnNames(table.directory(), from)));
+    if (!commands.isEmpty() && from.equals(to)) {
+      replace(to, name, commands, definition);
+    } else if (!commands.isEmpty()) {
+      rewrite(open(from, name, definition), from, to, commands, definition);
+    }
+    String result = commands.isEmpty() ? from : to;
+    if (Replication.of(table.create())) {
+      requireMarksFit(result, name); // old replicas could not read it
+    }
+    requireChecks(result, name);
+    return result.equals(to);
+  }
+
+  private void requireMarksFit(String directory, PartName name) throws IOException {
+    if (!definition.settings().adaptive()
+        && open(directory, name, definition).markFormat().rows()) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS,
+          "a part of partition %s has adaptive granularity, and table %s has index_granularity_bytes = 0; use INSERT SELECT",
+          name.partition(),
+          table.name().text());
+    }
+  }
+
+  private void requireColumns(LoadedPart part) {
+    if (!part.columns()
+        .equals(
+            definition.storedColumns().stream()
+                .collect(Collectors.toMap(ColumnDefinition::name, ColumnDefinition::type)))) {
+      throw EngineException.of(
+          ErrorCode.INCOMPATIBLE_COLUMNS,
+          "part %s has other columns or types than table %s; build it by the import's recipe",
+          part.name(),
+          table.name().text());
+    }
+  }
+
+  /** The directories of the projections that an imported part lists. */
+  private List<String> checkedProjections(LoadedPart part) {
+    List<String> directories =
+        part.checksums().stream()
+            .flatMap(sums -> sums.files().keySet().stream())
+            .filter(LoadedPart::isProjectionDirectory)
+            .toList();
+    for (String directory : directories) {
+      if (Projection.supported(definition).stream()
+          .noneMatch(own -> own.directory().equals(directory) && fits(part, own))) {
+        throw EngineException.of(
+            ErrorCode.ILLEGAL_PROJECTION,
+            "%s of part %s is damaged, or is no projection of table %s; build the part by the import's recipe",
+            directory,
+            part.name(),
+            table.name().text());
+      }
+    }
+    return directories;
+  }
+
+  /** A part does not say by which definition its projection was built, so the rows must tell. */
+  private boolean fits(LoadedPart part, Projection projection) {
+    return projection.in(part, definition, table.allocator()).filter(projection::whole).isPresent()
+        && projectionFaults(table, definition, part, projection).isEmpty();
+  }
+
+  /** A projection that queries may read is checked as a part is, and must have no rows too many. */
+  public static List<String> projectionFaults(
+      TableState table, TableDefinition definition, LoadedPart part, Projection projection) {
+    Optional<LoadedPart> own = projection.in(part, definition, table.allocator());
+    if (own.isEmpty()
+        || definition.declaredProjections().afterFolding() == DeclaredProjections.Mode.IGNORE) {
+      return List.of();
+    }
+    long rows = own.get().rowCount();
+    if (rows > part.rowCount()
+        || rows < part.rowCount() && !projection.aggregating() && !part.masked()) {
+      return List.of("it has " + rows + " rows, and its part has " + part.rowCount());
+    }
+    return PartInspector.of(own.get().disk(), "all_1_1_0")
+        .table(projection.table())
+        .inspect(table.allocator(), Cancellation.current()::check)
+        .faults()
+        .stream()
+        .map(Fault::text)
+        .toList();
   }
 
   /** The name that the part in a directory of {@code detached/} is numbered from. */
@@ -151,8 +342,9 @@ public final class PartAdaptation {
   private List<Command> missedBy(String detached) throws IOException {
     Optional<FrozenPart> frozen = frozen(detached);
     List<Command> missed = new ArrayList<>(frozen.map(FrozenPart::pending).orElse(List.of()));
-    Optional<List<Command>> later = frozen.flatMap(part -> since(part, detached));
-    missed.addAll(later.isPresent() ? later.get() : history.missedBy(detached));
+    Optional<List<Command>> later =
+        frozen.isPresent() ? since(frozen.get(), detached) : Optional.empty();
+    missed.addAll(later.isPresent() ? later.get() : history().missedBy(detached));
     return missed;
   }
 
@@ -164,32 +356,33 @@ public final class PartAdaptation {
   }
 
   /** A part with another name may have been attached by a program that kept its file. */
-  private Optional<List<Command>> since(FrozenPart part, String detached) {
-    return history
+  private Optional<List<Command>> since(FrozenPart part, String detached) throws IOException {
+    return history()
         .since(part, table.create())
         .filter(any -> part.name().equals(PartitionCommands.detachedPart(table, detached).text()));
   }
 
   /** A frozen part whose way to the present definition is not recorded. */
   private Optional<FrozenPart> foreign(String detached) throws IOException {
-    return frozen(detached).filter(part -> since(part, detached).isEmpty());
+    Optional<FrozenPart> part = frozen(detached);
+    return part.isPresent() && since(part.get(), detached).isEmpty() ? part : Optional.empty();
   }
 
   /**
-   * Brings a frozen part to the definition of its own table, in its temporary directory. Returns
-   * the commands for what this table defines otherwise.
+   * Brings a part to the definition of its own table, in its temporary directory. Returns the
+   * commands for the TTL rules, skip indexes and projections that this table defines otherwise.
    */
-  private List<Command> fromAnotherTable(FrozenPart frozen, String directory, PartName name)
+  private List<Command> fromAnotherTable(
+      CreateTable create,
+      TableDefinition source,
+      List<Command> pending,
+      String directory,
+      PartName name)
       throws IOException {
     // This table's settings say whether files are synced.
-    TableDefinition source = table.definition(frozen.create());
     TableDefinition original = withoutOtherTtl(source.with(definition.settings()), definition);
-    if (!forced) {
-      requireSameKeys(source);
-      requireSameGranules(frozen.create().name(), source, directory, name);
-    }
-    if (!frozen.pending().isEmpty()) {
-      replace(directory, name, frozen.pending(), original);
+    if (!pending.isEmpty()) {
+      replace(directory, name, pending, original);
     }
     Set<String> shared =
         definition.storedColumns().stream().map(ColumnDefinition::name).collect(Collectors.toSet());
@@ -200,7 +393,12 @@ public final class PartAdaptation {
     if (!defaults.isEmpty()) {
       replace(directory, name, defaults, original);
     }
-    return redefining(frozen.create(), source);
+    List<Command> commands = new ArrayList<>(unfit(create, source, table.create(), definition));
+    if (!definition.ttl().isEmpty()
+        && !DetachedHistory.ttlRules(create).equals(DetachedHistory.ttlRules(table.create()))) {
+      commands.add(new Alter.MaterializeTtl(Optional.empty()));
+    }
+    return commands;
   }
 
   /** Either sorting key may be the longer one, if the part lacks the further columns of ours. */
@@ -235,23 +433,6 @@ public final class PartAdaptation {
         .mapToObj(
             i -> table.sortingKey().get(i).text() + (table.descending().get(i) ? " DESC" : ""))
         .toList();
-  }
-
-  /**
-   * Adapts a part of another table, in its directory in this one. Its TTL times are computed again.
-   */
-  public void copied(TableState source, String directory, PartName name) throws IOException {
-    requireSameGranules(source.name(), source.definition(), directory, name);
-    List<Command> defaults =
-        keepingDefaults(source.definition(), definition, table.directory(), directory);
-    if (!defaults.isEmpty()) {
-      // This table's settings say whether files are synced.
-      TableDefinition original = source.definition().with(definition.settings());
-      replace(directory, name, defaults, withoutOtherTtl(original, definition));
-    }
-    adopted(directory, name);
-    redefined(source.create(), source.definition(), directory, name);
-    requireChecks(directory, name);
   }
 
   /** With {@code standard_sql} a CHECK holds for all rows. ClickHouse checks only inserts. */
@@ -290,30 +471,6 @@ public final class PartAdaptation {
           table.name().text(),
           read);
     }
-  }
-
-  /**
-   * Adapts a part that was written for other TTL rules, skip indexes or projections, in its
-   * temporary directory.
-   *
-   * @param original the definition of the source, in which the same ALIAS may have other values
-   */
-  public void redefined(
-      CreateTable source, TableDefinition original, String directory, PartName name)
-      throws IOException {
-    List<Command> commands = redefining(source, original);
-    if (!commands.isEmpty()) {
-      replace(directory, name, commands, definition);
-    }
-  }
-
-  private List<Command> redefining(CreateTable source, TableDefinition original) {
-    List<Command> commands = new ArrayList<>(unfit(source, original, table.create(), definition));
-    if (!definition.ttl().isEmpty()
-        && !DetachedHistory.ttlRules(source).equals(DetachedHistory.ttlRules(table.create()))) {
-      commands.add(new Alter.MaterializeTtl(Optional.empty()));
-    }
-    return commands;
   }
 
   /**
@@ -409,7 +566,7 @@ public final class PartAdaptation {
 
   /**
    * The definition for commands that mean the columns of a part's old table. TTL rules that the new
-   * one does not share must delete no rows; {@link #redefined} then applies its own.
+   * one does not share must delete no rows; {@link #staged} then applies its own.
    */
   public static TableDefinition withoutOtherTtl(TableDefinition old, TableDefinition now) {
     if (old.ttl().equals(now.ttl())) {
@@ -462,14 +619,6 @@ public final class PartAdaptation {
     replace(directory, name, commands, now.definition());
     now.history().stamp(table.directory().within(directory));
     return open(directory, name, now.definition());
-  }
-
-  /** Adapts a part that has the table's columns, in its temporary directory. */
-  void adopted(String directory, PartName name) throws IOException {
-    List<Command> commands = dropRowIds(columnNames(table.directory(), directory));
-    if (!commands.isEmpty()) {
-      replace(directory, name, commands, definition);
-    }
   }
 
   /**
@@ -572,7 +721,7 @@ public final class PartAdaptation {
    * @param elsewhere the commands of later ALTERs, of which this replica may have no record
    */
   public List<Command> recomputations(String detached, List<Command> elsewhere) throws IOException {
-    Set<String> names = recomputed(history.missedBy(detached));
+    Set<String> names = recomputed(history().missedBy(detached));
     names.addAll(recomputed(elsewhere));
     return materializing(names);
   }
