@@ -25,12 +25,14 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongUnaryOperator;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -50,6 +52,15 @@ class UpgradeTest {
   private static final int PLAIN_CLIENTS = 3;
   private static final int INSERTS_AFTER_A_STEP = 4;
   private static final Duration PAUSE = Duration.ofMillis(250);
+
+  /** Whether r and p have pending mutations, p has patches, and both have detached parts. */
+  private static final String UNFINISHED_WORK =
+      """
+      SELECT (SELECT count() > 0 FROM system.mutations WHERE table = 'r' AND NOT is_done),
+        (SELECT count() > 0 FROM system.mutations WHERE table = 'p' AND NOT is_done),
+        (SELECT count() > 0 FROM system.parts WHERE active AND name LIKE 'patch-%'),
+        (SELECT uniqExact(table) = 2 FROM system.detached_parts)
+      """;
 
   /** Inserts of three keys whose retries every release from c3a5bef4 on knows. */
   private static final List<String> LOG_FORMS =
@@ -368,6 +379,131 @@ class UpgradeTest {
     }
   }
 
+  /** Upgrades the keeper with a number, or the server with a name. */
+  private void replace(String process) throws Exception {
+    System.out.println("seed " + Seeds.seed() + ": upgrading " + process);
+    if (Character.isDigit(process.charAt(0))) {
+      int id = Integer.parseInt(process);
+      keepers.get(id).destroy();
+      keepers.get(id).waitFor();
+      startKeeper(id, UnaryOperator.identity());
+      eventually(() -> requireServing(id));
+    } else {
+      ServerProcess server = servers.get(process.charAt(0) - 'a');
+      server.stop();
+      server.start(yaml(server));
+    }
+  }
+
+  /**
+   * Each server still has pending mutations, patches and detached parts when it is upgraded. The
+   * table r is replicated, and p is plain. Replicas of both releases detach and attach meanwhile.
+   */
+  @Test
+  void unfinishedWorkOfTheLastReleaseIsFinished() throws Exception {
+    Release.LAST.build();
+    Stream.of("a", "b", "c").forEach(name -> servers.add(new ServerProcess(directory, name)));
+    startAll(Release.LAST);
+    leaveWorkUnfinished();
+    List<String> order = new ArrayList<>(List.of("1", "2", "3", "a", "b", "c"));
+    Collections.shuffle(order, new Random(new SplittableRandom(Seeds.seed()).nextLong()));
+    boolean mixed = false;
+    for (String process : order) {
+      if (Character.isDigit(process.charAt(0))) {
+        replace(process);
+        continue;
+      }
+      int index = process.charAt(0) - 'a';
+      ServerProcess server = servers.get(index);
+      assertThat(server.sql(UNFINISHED_WORK)).as("the work on %s", process).isEqualTo("1\t1\t1\t1");
+      replace(process);
+      eventually(() -> server.sql("SYSTEM SYNC REPLICA r"));
+      if (index < 2 && !mixed) {
+        mixed = true;
+        ServerProcess old = servers.get(1 - index);
+        attachOnBoth(server, old, 0);
+        attachOnBoth(old, server, 1);
+        server.sql("ALTER TABLE r DETACH PARTITION 3 SETTINGS alter_sync = 2");
+        attachOnBoth(old, server, 3);
+        server.sql("ALTER TABLE r DETACH PARTITION 4 SETTINGS alter_sync = 2");
+      }
+    }
+    for (ServerProcess server : servers) {
+      eventually(() -> server.sql("SYSTEM SYNC REPLICA r"));
+      server.sql("ALTER TABLE r ATTACH PARTITION ALL");
+      server.sql("ALTER TABLE p ATTACH PARTITION ALL");
+    }
+    for (ServerProcess server : servers) {
+      server.sql("SYSTEM SYNC REPLICA r");
+      server.sql("ALTER TABLE p DELETE WHERE 0 SETTINGS mutations_sync = 1");
+      assertThat(server.sql("SELECT k, v, x FROM r ORDER BY k"))
+          .as("r on %s", server.name)
+          .isEqualTo(finishedRows(k -> k + 1));
+      assertThat(server.sql("SELECT k, v, x FROM p ORDER BY k"))
+          .as("p on %s", server.name)
+          .isEqualTo(finishedRows(k -> 2 * k + 1));
+      assertThat(server.sql("SELECT count() FROM system.mutations WHERE NOT is_done"))
+          .isEqualTo("0");
+      assertThat(server.sql("SELECT sum(lost_part_count) FROM system.replicas")).isEqualTo("0");
+    }
+  }
+
+  /** The partitions 0 to 2 are detached before a rename, so they miss the later mutations. */
+  private void leaveWorkUnfinished() throws Exception {
+    String table =
+        "CREATE TABLE %s ON CLUSTER c (k UInt64, v UInt64, w UInt64) ENGINE = %s PARTITION BY k %% 6 ORDER BY k";
+    servers.get(0).sql(table.formatted("r", "ReplicatedMergeTree"));
+    servers
+        .get(0)
+        .sql(
+            table.formatted("p", "MergeTree")
+                + " SETTINGS enable_block_number_column = 1, enable_block_offset_column = 1");
+    List<ServerProcess> shards = List.of(servers.get(0), servers.get(2));
+    Map<String, List<ServerProcess>> writers = Map.of("r", shards, "p", servers);
+    for (String name : List.of("r", "p")) {
+      for (ServerProcess server : writers.get(name)) {
+        server.sql("INSERT INTO " + name + " SELECT number, number, 100 * number FROM numbers(24)");
+        servers.get(1).sql("SYSTEM SYNC REPLICA r");
+        for (int partition = 0; partition < 3; partition++) {
+          server.sql(
+              "ALTER TABLE %s DETACH PARTITION %s SETTINGS alter_sync = 2"
+                  .formatted(name, partition));
+        }
+        server.sql("ALTER TABLE " + name + " RENAME COLUMN w TO x SETTINGS alter_sync = 2");
+      }
+    }
+    for (ServerProcess server : servers) {
+      server.sql("SYSTEM STOP MERGES");
+      server.sql("UPDATE p SET v = 2 * v WHERE 1");
+    }
+    for (String name : List.of("r", "p")) {
+      for (ServerProcess server : writers.get(name)) {
+        server.sql("ALTER TABLE " + name + " UPDATE v = v + 1 WHERE 1 SETTINGS mutations_sync = 0");
+        server.sql("ALTER TABLE " + name + " DELETE WHERE k IN (0, 4) SETTINGS mutations_sync = 0");
+      }
+    }
+    servers.get(1).sql("SYSTEM SYNC REPLICA r PULL");
+  }
+
+  /** The second ATTACH must add no rows. */
+  private static void attachOnBoth(ServerProcess first, ServerProcess second, int partition)
+      throws Exception {
+    for (ServerProcess server : List.of(first, second)) {
+      eventually(() -> server.sql("SYSTEM SYNC REPLICA r LIGHTWEIGHT"));
+      server.sql("ALTER TABLE r ATTACH PARTITION " + partition);
+      assertThat(server.sql("SELECT count() FROM r WHERE k % 6 = " + partition))
+          .as("partition %s on %s", partition, server.name)
+          .isEqualTo("4");
+    }
+  }
+
+  private static String finishedRows(LongUnaryOperator updated) {
+    return LongStream.range(0, 24)
+        .filter(k -> k != 4)
+        .mapToObj(k -> "%s\t%s\t%s".formatted(k, k % 6 < 3 ? k : updated.applyAsLong(k), 100 * k))
+        .collect(Collectors.joining("\n"));
+  }
+
   private void upgrade(Release release) throws Exception {
     startAll(release);
     ServerProcess a = servers.get(0);
@@ -391,18 +527,7 @@ class UpgradeTest {
 
     while (!left.isEmpty()) {
       String next = left.remove(random.nextInt(left.size()));
-      System.out.println("seed " + Seeds.seed() + ": upgrading " + next);
-      if (Character.isDigit(next.charAt(0))) {
-        int id = Integer.parseInt(next);
-        keepers.get(id).destroy();
-        keepers.get(id).waitFor();
-        startKeeper(id, UnaryOperator.identity());
-        eventually(() -> requireServing(id));
-      } else {
-        ServerProcess server = servers.get(next.charAt(0) - 'a');
-        server.stop();
-        server.start(yaml(server));
-      }
+      replace(next);
       for (ServerProcess server : servers) {
         sync(server);
       }
