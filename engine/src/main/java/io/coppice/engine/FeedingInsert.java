@@ -45,6 +45,7 @@ public abstract class FeedingInsert implements StorageInsert {
   private boolean prepared;
   private final Set<String> varying = new TreeSet<>();
   private List<String> sourceKeys = List.of();
+  private boolean fedByClientToken;
   private boolean ofSomeRows;
   private Optional<FormerOrigin> formerOrigin = Optional.empty();
   private boolean unordered;
@@ -167,6 +168,16 @@ public abstract class FeedingInsert implements StorageInsert {
   /** The token of a client or a spool, if the sizes of its blocks are checked. */
   final Optional<String> sizedToken(Map<String, String> sourceHolders) {
     return token().filter(any -> checksBlocks && sourceKeys.isEmpty() && sourceHolders.isEmpty());
+  }
+
+  /** Notes that the rows are a view's results, from a source that has no ids of its own. */
+  public final void ofSourceWithoutIds(FeedingInsert source) {
+    fedByClientToken = source.fedByClientToken || source.sizedToken(Map.of()).isPresent();
+  }
+
+  /** Whether the table must check a client's token in the place of a source that has no ids. */
+  final boolean isFedByClientToken() {
+    return fedByClientToken;
   }
 
   /** The claim for the sizes of the numbered blocks. At the commit. */

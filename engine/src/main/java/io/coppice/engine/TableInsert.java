@@ -11,6 +11,7 @@ import io.coppice.base.hash.SipHash;
 import io.coppice.engine.catalog.CatalogLock;
 import io.coppice.engine.insert.EarlierAttempts;
 import io.coppice.engine.insert.EvenBatches;
+import io.coppice.engine.insert.FinishedAttempt;
 import io.coppice.engine.insert.FormerOrigin;
 import io.coppice.engine.insert.InsertIds;
 import io.coppice.engine.insert.PartIds;
@@ -30,6 +31,7 @@ import io.coppice.replicated.znode.PartHeader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -37,6 +39,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
@@ -150,6 +153,16 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
      * @param stored whether the others have been stored
      */
     default void requireWholeToken(List<PartIds> parts, boolean stored) {}
+
+    /** Whether a {@link FinishedAttempt} has stored the rows of a token for good. */
+    default boolean hasFinished(String token, List<PartIdentity> parts) {
+      return false;
+    }
+
+    /** A new {@link BlockNote#alias}; empty if the commit gives the parts its own. */
+    default OptionalLong newAlias() {
+      return OptionalLong.empty();
+    }
 
     /** Notes that the rows of a token are one block, which is gathered and skips {@link #run}. */
     default void noteOnlyBlock(String token, long rows) {}
@@ -581,7 +594,23 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
   @Internal
   @Override
   public InsertResult commitOwn() throws IOException {
-    List<WrittenPart> written = builder.written();
+    try {
+      return commitParts(builder.written());
+    } catch (EngineException e) {
+      // Views may lack rows of an attempt that the table has finished.
+      Optional<String> own = sizedToken(sourceHolders).filter(any -> views().isEmpty());
+      if (e.code() != ErrorCode.DUPLICATE_DATA_PART
+          || own.isEmpty()
+          || !commit.hasFinished(own.get(), builder.identities())) {
+        throw e;
+      }
+      List<WrittenPart> written = builder.written();
+      return new Committed(Collections.nCopies(written.size(), null), List.of(), 0)
+          .counted(written, statistics);
+    }
+  }
+
+  private InsertResult commitParts(List<WrittenPart> written) throws IOException {
     if (alias.isPresent() && views().isEmpty()) {
       settleToken(builder.identities());
     }
@@ -595,9 +624,7 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
     EarlierAttempts earlier =
         ids.size() > 1 && mayConflict() ? requireNoConflict(ids, false) : EarlierAttempts.UNKNOWN;
     commit.requireWholeToken(ids, false);
-    if (earlier.hasRows() || !earlier.isCertain()) {
-      requireWholeBlocks(written, ids);
-    }
+    ids = keepWholeBlocks(written, ids, earlier);
     boolean joined =
         earlier.isCertain() && !earlier.hasRows() && !commit.plain() && !wholeBlocks.isEmpty();
     if (joined) {
@@ -639,18 +666,49 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
     return result;
   }
 
-  /** A target knows a whole block by all of its parts, so one new part makes it another block. */
-  private void requireWholeBlocks(List<WrittenPart> written, List<PartIds> ids) throws IOException {
+  /**
+   * A target knows a whole block by all of its parts, so one new part would make it another block.
+   * The parts therefore share an alias, which one that replaces a dropped part takes over.
+   */
+  private List<PartIds> keepWholeBlocks(
+      List<WrittenPart> written, List<PartIds> given, EarlierAttempts earlier) throws IOException {
+    List<PartIds> ids = new ArrayList<>(given);
     for (long block : wholeBlocks) {
       List<Integer> places = places(block, Optional.empty()).boxed().toList();
-      if (views().orElseThrow().repeatsWhole(block)
-          && commit.hasForgottenSome(
-              places.stream().map(written::get).toList(), places.stream().map(ids::get).toList())) {
+      List<PartIds> own = places.stream().map(given::get).toList();
+      if (!views().orElseThrow().repeatsWhole(block)) {
+        continue;
+      }
+      OptionalLong shared =
+          earlier.isCertain() && leftOut.isEmpty() && own.stream().allMatch(PartIds::isOfWholeBlock)
+              ? aliasOf(own, earlier)
+              : OptionalLong.empty();
+      if (shared.isPresent()) {
+        places.forEach(
+            i ->
+                ids.set(
+                    i,
+                    given
+                        .get(i)
+                        .withNote(
+                            given.get(i).note().orElseThrow().withAlias(shared.getAsLong()))));
+      } else if ((earlier.hasRows() || !earlier.isCertain())
+          && commit.hasForgottenSome(places.stream().map(written::get).toList(), own)) {
         throw new EngineException(
             ErrorCode.DUPLICATE_DATA_PART,
             "the table knows only some partitions of the block, because others were dropped or an earlier attempt had other partitions, and a materialized view that needs whole blocks would count them again. Insert only the missing rows, skip this check in a synchronous insert with deduplicate_insert_select = 'enable_even_for_bad_queries', or store all rows again with deduplicate_insert = 'disable'");
       }
     }
+    return ids;
+  }
+
+  private OptionalLong aliasOf(List<PartIds> block, EarlierAttempts ofAllBlocks) {
+    OptionalLong fresh = commit.newAlias();
+    if (fresh.isEmpty() || !ofAllBlocks.hasRows()) {
+      return fresh;
+    }
+    EarlierAttempts earlier = commit.earlier(block);
+    return earlier.hasRows() ? earlier.alias(block.get(0).note().orElseThrow()) : fresh;
   }
 
   private SplitClaim besideViews(SplitClaim claim) {
@@ -813,7 +871,8 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
       return InsertIds.withNoteOfRows(parts, all);
     }
     boolean repeatable =
-        sizedToken(sourceHolders).isPresent() && !(isUnordered() && partsOfBlocks.size() > 1);
+        (sizedToken(sourceHolders).isPresent() || isFedByClientToken())
+            && !(isUnordered() && partsOfBlocks.size() > 1);
     return repeatable ? InsertIds.withNoteOfToken(parts, all) : all;
   }
 

@@ -388,6 +388,27 @@ class InsertIdentityTest {
     expect(rowCount, List.of(retry, format, some, token).toString());
   }
 
+  @ParameterizedTest
+  @Tag("extended")
+  @CsvSource({"PLAIN, tuple()", "PLAIN, k % 3", "REPLICATED, tuple()", "REPLICATED, k % 3"})
+  void aFinishedInsertIsDroppedInBlocksOfAnySize(Route chosen, String partitionKey)
+      throws IOException {
+    create(chosen, "k UInt32", partitionKey, "k");
+    run("SYSTEM STOP MERGES");
+    List<Integer> sizes = List.of(3, 20, 40, 1000);
+    for (int first : sizes) {
+      insertTwice("", inBlocks(rowCount, first));
+      for (int size : sizes) {
+        insertTwice("", inBlocks(rowCount, size));
+      }
+      rowCount += 100;
+      expect(rowCount, "blocks of " + first);
+    }
+    dropPartWith(150);
+    refused(inBlocks(100, 40), "other sizes");
+    refused(inBlocks(100, 1000), "other sizes");
+  }
+
   /** The table cannot tell whether the first partition has the same rows, because of the token. */
   @ParameterizedTest
   @Tag("extended")
@@ -998,15 +1019,18 @@ class InsertIdentityTest {
   @ParameterizedTest
   @Tag("extended")
   @MethodSource("routesAndPartitions")
-  void aTokenIsRefusedInBlocksOfOtherSizes(Route chosen, String partitionKey, boolean withViews)
-      throws IOException {
+  void aTokenIsRefusedOrDroppedInBlocksOfOtherSizes(
+      Route chosen, String partitionKey, boolean withViews) throws IOException {
     views = withViews;
     create(chosen, "k UInt32, d UInt64 DEFAULT rand64()", partitionKey, "k");
     List<Integer> sizes = List.of(40, 45, 1000);
+    boolean seesAllParts = chosen.table.equals("s1.t") && partitionKey.equals("tuple()");
     for (int first : sizes) {
       insertTwice("(k)", inBlocks(rowCount, first));
       for (int size : sizes) {
-        if (size != first) {
+        if (seesAllParts) {
+          insertTwice("(k)", inBlocks(rowCount, size));
+        } else if (size != first) {
           assertThatThrownBy(
                   () ->
                       insertTwice(
@@ -1060,7 +1084,7 @@ class InsertIdentityTest {
 
   @ParameterizedTest
   @CsvSource({"20, 1000", "1000, 20", "20, 30"})
-  void ofTwoSizesThatRaceOneIsRefused(int slow, int fast) throws IOException {
+  void ofTwoSizesThatRaceOneIsDropped(int slow, int fast) throws IOException {
     create(Route.REPLICATED, "k UInt32", "intDiv(k, 50)", "k");
     Runnable other =
         () -> {
@@ -1075,7 +1099,7 @@ class InsertIdentityTest {
     ensemble.beforeNext(
         SimEnsemble.touching("deduplication_hashes/"),
         () -> CompletableFuture.runAsync(other).join());
-    refused(inBlocks(0, slow), "other sizes");
+    insertTwice("", inBlocks(0, slow));
     expect(100, "overtaken");
   }
 

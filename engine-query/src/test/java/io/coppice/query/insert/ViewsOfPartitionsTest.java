@@ -244,6 +244,62 @@ class ViewsOfPartitionsTest {
     }
   }
 
+  private void createSourceWithView(String source, String partitionKey, String query)
+      throws IOException {
+    run(
+        "CREATE TABLE t"
+            + COLUMNS
+            + source
+            + " PARTITION BY p ORDER BY v SETTINGS non_replicated_deduplication_window = 10",
+        "CREATE TABLE u" + COLUMNS + "MergeTree PARTITION BY " + partitionKey + " ORDER BY k",
+        "CREATE MATERIALIZED VIEW feed TO u AS SELECT * FROM t" + query);
+  }
+
+  @ParameterizedTest
+  @Tag("extended")
+  @ValueSource(strings = {"ReplicatedMergeTree('/t', 'r')", "MergeTree"})
+  void aViewOfWholeBlocksHasTheRowsOfADroppedPartitionOnce(String source) throws IOException {
+    createSourceWithView(source, "k", " LIMIT 100");
+    String counts = "SELECT (SELECT count() FROM t), count() FROM u";
+    insertRows("VALUES (1), (2)");
+    for (int partition : List.of(1, 2, 2)) {
+      run("ALTER TABLE t DROP PARTITION " + partition, "DETACH TABLE t", "ATTACH TABLE t");
+      insertRows("VALUES (1), (2)");
+      insertRows("VALUES (1), (2)");
+      assertThat(value(counts)).isEqualTo("2\t2");
+    }
+    run("ALTER TABLE t DROP PARTITION 1", "TRUNCATE TABLE u");
+    insertRows("VALUES (1), (2)");
+    assertThat(value(counts)).as("the target has lost the block too").isEqualTo("2\t2");
+    run("TRUNCATE TABLE t");
+    insertRows("VALUES (1), (2)");
+    assertThat(value(counts)).as("a new insert").isEqualTo("2\t4");
+  }
+
+  @ParameterizedTest
+  @Tag("extended")
+  @CsvSource(
+      delimiter = ';',
+      value = {
+        "MergeTree; p",
+        "MergeTree; k",
+        "ReplicatedMergeTree('/t', 'r'); p",
+        "ReplicatedMergeTree('/t', 'r'); k"
+      })
+  void aRetryIsKnownAfterModifyQuery(String source, String partitionKey) throws IOException {
+    createSourceWithView(source, partitionKey, "");
+    List<String> blocks = new ArrayList<>();
+    for (String query : List.of(" LIMIT 100", "", " LIMIT 100", "")) {
+      blocks.add("VALUES (%s), (1%<s)".formatted(blocks.size()));
+      insertRows(blocks.get(blocks.size() - 1));
+      run("ALTER TABLE feed MODIFY QUERY SELECT * FROM t" + query);
+      for (String block : blocks) {
+        insertRows(block);
+      }
+      assertThat(value("SELECT count() FROM u")).isEqualTo("" + 2 * blocks.size());
+    }
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"ReplicatedMergeTree('/t', 'r')", "MergeTree"})
   void aViewOfWholeBlocksKnowsARetryAfterAddColumn(String source) throws IOException {

@@ -2,6 +2,7 @@ package io.coppice.query.snapshot;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import io.coppice.base.disk.Disk;
 import io.coppice.base.error.EngineException;
@@ -18,6 +19,7 @@ import io.coppice.query.Session;
 import io.coppice.query.SqlViewQueries;
 import io.coppice.query.snapshot.SnapshotWorld.Kind;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -162,12 +164,23 @@ class StatementSnapshotTest {
 
     try (QueryResult result = new Session(world.engine).execute("SELECT k FROM t")) {
       world.run("DROP TABLE t SYNC", "DROP TABLE log SYNC");
-      assertThat(other.exists("all_1_1_0")).isFalse();
+      awaitDeletion(other, "all_1_1_0");
       assertThat(read.exists("1_1_1_0")).isTrue();
       assertThat(result.next()).isTrue();
       assertThat(result.next()).isFalse();
     }
-    assertThat(read.exists("1_1_1_0")).isFalse();
+    awaitDeletion(read, "1_1_1_0");
+  }
+
+  /** A background thread may hold a dropped table for a moment, and then deletes its files. */
+  private static void awaitDeletion(Disk table, String part) {
+    assertTimeoutPreemptively(
+        Duration.ofMinutes(1),
+        () -> {
+          while (table.exists(part)) {
+            Thread.sleep(1);
+          }
+        });
   }
 
   @Test

@@ -1,6 +1,9 @@
 package io.coppice.replicated.insert;
 
+import io.coppice.base.hash.SipHash;
+import java.nio.charset.StandardCharsets;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -9,23 +12,44 @@ import java.util.stream.Stream;
  * in the id's znode: an underscore, the version 1, a digit for {@code whole}, and 16 for {@code
  * block}. Other programs read that as a mutation, so their DROP PARTITION removes the id.
  *
- * <p>A transaction writes the version 2, a digit (0 and 1 as {@code whole}, 2 without a note), the
- * last 7 digits of {@code block}, and 9 random digits. Views know the rows by those instead of the
- * part's name, which a transaction learns only at its commit.
+ * <p>Version 2 has a digit (0 and 1 as {@code whole}, 2 without a note), the last 7 digits of
+ * {@code block}, and an alias of 9 digits. Views know the rows by the alias instead of the part's
+ * name. A transaction writes an odd one, because it learns the name only at its commit.
  *
  * @param block the hash of an {@link InsertNote}. For a whole block, and in release 1.0.0, it is a
  *     hash of the block, or of its partitions if it has a token
  * @param whole whether a view has got the block whole, and cannot tell its partitions apart
+ * @param alias a number that all parts of a whole block share, even in a znode. A part that
+ *     replaces a dropped one takes it over, so the views know that they have the block
  */
-public record BlockNote(long block, boolean whole) {
+public record BlockNote(long block, boolean whole, OptionalLong alias) {
   private static final Pattern TEXT =
       Pattern.compile("_(?:1([01])([0-9]{16})|2([012])([0-9]{7})([0-9]{9}))$");
-  private static final long SHORT_HASHES = 10_000_000L;
+  static final long SHORT_HASHES = 10_000_000L;
   private static final long ALIASES = 1_000_000_000L;
   private static final long HASHES = 10_000_000_000_000_000L;
 
   public BlockNote {
     block = Math.floorMod(block, HASHES);
+  }
+
+  public BlockNote(long block, boolean whole) {
+    this(block, whole, OptionalLong.empty());
+  }
+
+  /** An {@link #alias} from a text that no other insert has. */
+  public static long aliasOf(String unique) {
+    return Math.floorMod(SipHash.hash128(unique.getBytes(StandardCharsets.UTF_8)).low(), ALIASES)
+        & ~1L;
+  }
+
+  public BlockNote withAlias(long number) {
+    return new BlockNote(block, whole, OptionalLong.of(number));
+  }
+
+  /** What views know the rows of a new part by. */
+  public String holder(String part) {
+    return holderIn(part + text());
   }
 
   /** The note in the text of an id's znode. */
@@ -40,7 +64,12 @@ public record BlockNote(long block, boolean whole) {
                   ? Optional.empty()
                   : Optional.of(
                       new BlockNote(
-                          Long.parseLong(found.group(at + 1)), found.group(at).equals("1")));
+                          Long.parseLong(found.group(at + 1)),
+                          found.group(at).equals("1"),
+                          Stream.ofNullable(found.group(5))
+                              .mapToLong(Long::parseLong)
+                              .filter(alias -> alias % 2 == 0)
+                              .findAny()));
             });
   }
 
@@ -55,10 +84,14 @@ public record BlockNote(long block, boolean whole) {
   }
 
   /** What follows the part's name in the ids of a transaction. */
-  public static String textWithAlias(Optional<BlockNote> note, long random) {
+  public static String textOfTransaction(Optional<BlockNote> note, String unique) {
+    return textWithAlias(note, aliasOf(unique) + 1);
+  }
+
+  private static String textWithAlias(Optional<BlockNote> note, long alias) {
     long kind = note.map(one -> one.whole ? 21 : 20).orElse(22);
     long hash = note.map(one -> one.block % SHORT_HASHES).orElse(0L);
-    return "_" + (kind * HASHES + hash * ALIASES + Math.floorMod(random, ALIASES));
+    return "_" + (kind * HASHES + hash * ALIASES + alias);
   }
 
   /** The part's name in the text of an id's znode. */
@@ -81,6 +114,8 @@ public record BlockNote(long block, boolean whole) {
   }
 
   String text() {
-    return "_" + ((whole ? 11 : 10) * HASHES + block);
+    return alias.isPresent()
+        ? textWithAlias(Optional.of(this), alias.getAsLong())
+        : "_" + ((whole ? 11 : 10) * HASHES + block);
   }
 }

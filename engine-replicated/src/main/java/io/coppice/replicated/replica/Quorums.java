@@ -145,4 +145,19 @@ public final class Quorums {
     ops.add(changed ? setLast(parts) : Op.check(paths.quorumLast(), last.version()));
     return ops;
   }
+
+  /** Whether a part awaits its quorum, or has missed it. 1 RTT. */
+  public static boolean mayAbandonParts(Tenure tenure) {
+    TablePaths paths = tenure.paths();
+    List<Optional<Znode>> nodes =
+        tenure
+            .session()
+            .read(
+                List.of(
+                    Read.data(paths.quorumStatus()),
+                    Read.children(paths.quorumParallel()),
+                    Read.children(paths.quorumFailed())));
+    return nodes.get(0).isPresent()
+        || nodes.stream().skip(1).anyMatch(node -> !Znodes.names(node).isEmpty());
+  }
 }

@@ -1,5 +1,10 @@
 package io.coppice.engine.insert;
 
+import io.coppice.replicated.insert.BlockNote;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 
 /**
@@ -11,14 +16,34 @@ import java.util.Set;
  * @param conflicts whether it has some parts from another block, and a view would count them again
  * @param ofOthers the places of such parts that views can leave out instead, because a different
  *     insert stored them before the first attempt of this one
+ * @param notes of the parts that it has found, by their places. An id may have none
  */
 public record EarlierAttempts(
     boolean hasRows,
     boolean byFormerIds,
     boolean isCertain,
     boolean conflicts,
-    Set<Integer> ofOthers) {
+    Set<Integer> ofOthers,
+    Map<Integer, Optional<BlockNote>> notes) {
   /** The answer of a table that cannot tell. */
   public static final EarlierAttempts UNKNOWN =
-      new EarlierAttempts(false, true, false, false, Set.of());
+      new EarlierAttempts(false, true, false, false, Set.of(), Map.of());
+
+  /** Whether the table has all parts of a block, and views have got each partition by itself. */
+  public boolean wasDivided(int partCount) {
+    return isCertain
+        && notes.size() == partCount
+        && notes.values().stream().allMatch(note -> note.filter(one -> !one.whole()).isPresent());
+  }
+
+  /** The alias that all found parts have from an earlier attempt of a whole block. */
+  public OptionalLong alias(BlockNote block) {
+    List<OptionalLong> aliases =
+        notes.values().stream()
+            .map(note -> note.filter(one -> one.whole() && one.hasHash(block.block())))
+            .map(note -> note.map(BlockNote::alias).orElse(OptionalLong.empty()))
+            .distinct()
+            .toList();
+    return aliases.size() == 1 ? aliases.get(0) : OptionalLong.empty();
+  }
 }

@@ -28,6 +28,7 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 
 /**
  * Derives the {@link PartIds} of one insert from its identity or its token, part by part. Confined
@@ -182,7 +183,7 @@ public final class InsertIds {
     long hash = parts.size() == 1 ? ONE_PART : sorted ? ofRows : ofBlocks;
     // An ALTER may have added or removed a varying default since the first attempt.
     List<Long> others = ofRows == 0 ? List.of(ofBlocks) : List.of(ofBlocks, ofRows);
-    return ids.stream().map(part -> part.within(hash, others)).toList();
+    return ids.stream().map(part -> part.within(hash, others, OptionalInt.empty())).toList();
   }
 
   /**
@@ -190,17 +191,13 @@ public final class InsertIds {
    * values, so only the partitions and numbers of rows count. Further blocks may follow known ones.
    */
   public static List<PartIds> withNoteOfToken(List<PartIdentity> parts, List<PartIds> ids) {
-    if (parts.stream()
-        .anyMatch(part -> part.block().partitions() != BlockIdentity.Partitions.FIXED)) {
+    if (parts.stream().anyMatch(part -> part.block().moves())) {
       return ids;
     }
     Map<Long, Long> byBlock = new TreeMap<>();
     for (PartIdentity part : parts) {
-      String text = part.block().number() + " " + part.partition() + " " + part.rows();
-      byBlock.merge(
-          part.block().number(),
-          SipHash.hash128(text.getBytes(StandardCharsets.UTF_8)).low(),
-          Long::sum);
+      long block = part.block().number();
+      byBlock.merge(block, hashOfPart(block, part.partition(), part.rows()), Long::sum);
     }
     List<Long> prefixes = new ArrayList<>();
     long sum = 0;
@@ -209,7 +206,15 @@ public final class InsertIds {
       prefixes.add(sum);
     }
     long hash = sum;
-    return ids.stream().map(part -> part.within(hash, prefixes)).toList();
+    return IntStream.range(0, ids.size())
+        .mapToObj(i -> ids.get(i).within(hash, prefixes, OptionalInt.of(parts.get(i).rows())))
+        .toList();
+  }
+
+  /** The hash in the note of a token is the sum of these. */
+  static long hashOfPart(long block, String partition, long rows) {
+    return SipHash.hash128((block + " " + partition + " " + rows).getBytes(StandardCharsets.UTF_8))
+        .low();
   }
 
   /** The note that release 1.0.0 stores for a block without a token. */

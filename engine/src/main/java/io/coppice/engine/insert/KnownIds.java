@@ -32,6 +32,11 @@ public record KnownIds(
     Function<String, Set<Long>> notes,
     Predicate<PartName> mutated) {
   private static final String INSERT_NOTE = "insert1";
+
+  /** The hash of a block that a view has got whole. */
+  private static final String WHOLE_NOTE = "whole1";
+
+  private static final String ALIAS_NOTE = "alias1";
   private static final int PLACE_BITS = 24;
 
   /**
@@ -53,7 +58,10 @@ public record KnownIds(
       for (int i = 0; i < names.size(); i++) {
         int place = fresh.get(i);
         all.set(place, names.get(i));
-        now.set(place, Collections.nCopies(ids.get(place).current().size(), names.get(i).text()));
+        long alias = ids.get(place).alias().orElse(-1);
+        PartName holder =
+            alias < 0 ? names.get(i) : new PartName(names.get(i).partition(), alias, alias, 0);
+        now.set(place, Collections.nCopies(ids.get(place).current().size(), holder.text()));
       }
       return new TableInsert.Committed(all, now.stream().map(own -> own.get(0)).toList(), 0, now);
     }
@@ -123,6 +131,7 @@ public record KnownIds(
       }
     }
     if (!fresh.isEmpty()
+        && PartIds.spanPartitions(ids)
         && ids.stream()
             .anyMatch(part -> part.hasToken() && noted(part, false).findAny().isPresent())) {
       throw SplitClaim.Kind.ROWS.refusal();
@@ -194,12 +203,30 @@ public record KnownIds(
 
   /** Looks for the ids of some parts. */
   public EarlierAttempts earlier(List<PartIds> ids) {
+    Map<Integer, Optional<BlockNote>> found = new HashMap<>();
+    for (int i = 0; i < ids.size(); i++) {
+      Optional<DeduplicationLog.Entry> entry =
+          ids.get(i).all().stream().flatMap(id -> entries.apply(id.unified()).stream()).findFirst();
+      if (entry.isPresent()) {
+        found.put(i, noteIn(entry.get().notes()));
+      }
+    }
     return new EarlierAttempts(
         ids.stream().flatMap(this::holders).findAny().isPresent(),
         ids.stream().anyMatch(part -> find(part.former()).isPresent()),
         true,
         false,
-        Set.of());
+        Set.of(),
+        found);
+  }
+
+  private static Optional<BlockNote> noteIn(Map<String, Long> claims) {
+    if (!claims.containsKey(WHOLE_NOTE)) {
+      return Optional.ofNullable(claims.get(INSERT_NOTE)).map(hash -> new BlockNote(hash, false));
+    }
+    BlockNote note = new BlockNote(claims.get(WHOLE_NOTE), true);
+    return Optional.of(
+        claims.containsKey(ALIAS_NOTE) ? note.withAlias(claims.get(ALIAS_NOTE)) : note);
   }
 
   /** What the log is to remember of a part. */
@@ -210,6 +237,10 @@ public record KnownIds(
         .filter(SplitClaim::isRemembered)
         .forEach(claim -> notes.putIfAbsent(claim.id(), claim.storedNote()));
     ids.insert().ifPresent(insert -> notes.put(INSERT_NOTE, insert.stored().block()));
+    ids.note().filter(BlockNote::whole).ifPresent(note -> notes.put(WHOLE_NOTE, note.block()));
+    ids.alias()
+        .ifPresent(
+            alias -> notes.putAll(Map.of(ALIAS_NOTE, alias, DeduplicationLog.HOLDER, alias)));
     List<String> own =
         Stream.concat(ids.extra().stream(), ids.written().stream())
             .map(PartIds.Id::unified)

@@ -14,6 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.function.Function;
 import java.util.stream.IntStream;
@@ -133,7 +134,7 @@ public record PartIds(
   }
 
   /** These with the {@link InsertNote} of their insert. Call it after {@link #withNote}. */
-  PartIds within(long hash, List<Long> otherHashes) {
+  PartIds within(long hash, List<Long> otherHashes, OptionalInt rows) {
     return new PartIds(
         kind,
         former,
@@ -143,7 +144,7 @@ public record PartIds(
         group,
         note,
         extra,
-        Optional.of(new InsertNote(hash, otherHashes, note)));
+        Optional.of(new InsertNote(hash, otherHashes, note, rows)));
   }
 
   /** These with one id in the place of all but the former one. */
@@ -158,6 +159,17 @@ public record PartIds(
         note,
         extra,
         insert);
+  }
+
+  /** Whether a different insert with their token could make a table drop only some partitions. */
+  static boolean spanPartitions(List<PartIds> parts) {
+    return parts.stream().map(part -> part.former().unified().split("_", 2)[0]).distinct().count()
+        > 1;
+  }
+
+  /** The alias by which views know the part; see {@link BlockNote#alias}. */
+  OptionalLong alias() {
+    return note.map(BlockNote::alias).orElse(OptionalLong.empty());
   }
 
   /** Whether the rows are known by a token. */

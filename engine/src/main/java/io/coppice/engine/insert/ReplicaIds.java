@@ -190,6 +190,13 @@ public final class ReplicaIds {
         .findFirst();
   }
 
+  private static Optional<String> find(PartIds part, Map<String, String> known) {
+    return part.all().stream()
+        .filter(id -> !id.hasOneForm())
+        .flatMap(id -> find(id, known).stream())
+        .findFirst();
+  }
+
   /** Asks the coordinator for the ids of some parts. 1 RTT. */
   public EarlierAttempts earlier(Tenure tenure, List<PartIds> parts) {
     return earlier(tenure, parts, Map.of());
@@ -227,19 +234,27 @@ public final class ReplicaIds {
         }
       }
     }
+    Map<Integer, Optional<BlockNote>> notes = new HashMap<>();
+    for (int i = 0; i < parts.size(); i++) {
+      Optional<String> text = find(parts.get(i), known);
+      if (text.isPresent()) {
+        notes.put(i, BlockNote.in(text.get()));
+      }
+    }
     return new EarlierAttempts(
         !known.isEmpty(),
         former || (known.isEmpty() && !byIdentity),
         certain,
         conflicts,
-        conflicts ? Set.of() : ofOthers);
+        conflicts ? Set.of() : ofOthers,
+        notes);
   }
 
   /** Whether a different insert could make the table drop only some of these parts of a token. */
   public boolean mayBeHalfStored(List<PartIds> parts) {
     return upgraded
         && !replica.loader()
-        && parts.size() > 1
+        && PartIds.spanPartitions(parts)
         && parts.get(0).hasToken()
         && parts.get(0).insert().isPresent();
   }
@@ -263,7 +278,7 @@ public final class ReplicaIds {
           parts.stream()
               .anyMatch(
                   part ->
-                      find(part.former(), known)
+                      find(part, known)
                           .filter(part.insert().orElseThrow()::differsFrom)
                           .isPresent());
       if (ofOther && stored) {
@@ -271,15 +286,11 @@ public final class ReplicaIds {
             ErrorCode.DUPLICATE_DATA_PART,
             "another insert with the same token and other rows has run meanwhile, so the table has stored only some partitions of this one. Look for the missing rows, and insert them with another token");
       }
-      if (ofOther && !parts.stream().allMatch(part -> isKnown(part, known))) {
+      if (ofOther && !parts.stream().allMatch(part -> find(part, known).isPresent())) {
         throw SplitClaim.Kind.ROWS.refusal();
       }
     }
     return null;
-  }
-
-  private static boolean isKnown(PartIds part, Map<String, String> known) {
-    return part.all().stream().anyMatch(id -> !id.hasOneForm() && find(id, known).isPresent());
   }
 
   private Map<String, String> read(

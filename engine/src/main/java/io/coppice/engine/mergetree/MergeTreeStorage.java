@@ -20,6 +20,7 @@ import io.coppice.engine.background.BackgroundTask;
 import io.coppice.engine.catalog.CatalogLock;
 import io.coppice.engine.insert.BlockOrigins;
 import io.coppice.engine.insert.EarlierAttempts;
+import io.coppice.engine.insert.FinishedAttempt;
 import io.coppice.engine.insert.InsertGroups;
 import io.coppice.engine.insert.InsertIds;
 import io.coppice.engine.insert.LocalInserts;
@@ -53,6 +54,7 @@ import io.coppice.language.statement.PartitionId;
 import io.coppice.parts.set.PartSet;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.write.PartBuilder;
+import io.coppice.parts.write.PartIdentity;
 import io.coppice.parts.write.WrittenPart;
 import io.coppice.replicated.insert.DedupIds;
 import java.io.IOException;
@@ -64,6 +66,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
@@ -202,6 +205,16 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
                 && !UniqueKey.holds(create())
             ? groups.finish(begun, builder, partition -> DedupIds.Ids.NONE, alone)
             : alone.run();
+      }
+
+      @Override
+      public boolean hasFinished(String token, List<PartIdentity> parts) {
+        return FinishedAttempt.exists(token, parts, this::earlier);
+      }
+
+      @Override
+      public OptionalLong newAlias() {
+        return OptionalLong.of(table.nextBlocks(0)); // BlockOrigins needs a true block number
       }
 
       @Override

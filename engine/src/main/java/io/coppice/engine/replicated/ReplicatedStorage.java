@@ -25,6 +25,7 @@ import io.coppice.engine.alter.RowRules;
 import io.coppice.engine.catalog.AmbiguousTimes;
 import io.coppice.engine.catalog.CatalogLock;
 import io.coppice.engine.insert.EarlierAttempts;
+import io.coppice.engine.insert.FinishedAttempt;
 import io.coppice.engine.insert.InsertGroups;
 import io.coppice.engine.insert.InsertIds;
 import io.coppice.engine.insert.PartIds;
@@ -62,9 +63,11 @@ import io.coppice.parts.set.PartSnapshot;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.write.PartBuilder;
+import io.coppice.parts.write.PartIdentity;
 import io.coppice.parts.write.SyncedFiles;
 import io.coppice.parts.write.WrittenPart;
 import io.coppice.replicated.health.Membership;
+import io.coppice.replicated.insert.BlockNote;
 import io.coppice.replicated.insert.ClaimZnodes;
 import io.coppice.replicated.insert.CompanionIds;
 import io.coppice.replicated.insert.DedupIds;
@@ -81,6 +84,7 @@ import io.coppice.replicated.producer.PositionKey;
 import io.coppice.replicated.queue.Activity;
 import io.coppice.replicated.queue.QueueInfo;
 import io.coppice.replicated.replica.QueuedRows;
+import io.coppice.replicated.replica.Quorums;
 import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.replica.ReplicaSettings;
 import io.coppice.replicated.replica.SchemaHistory;
@@ -104,6 +108,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -503,6 +508,19 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
       }
 
       @Override
+      public boolean hasFinished(String token, List<PartIdentity> parts) {
+        return asked.quorum() == 0
+            && FinishedAttempt.exists(token, parts, this::earlier)
+            && !protocol.tenures().during(Quorums::mayAbandonParts);
+      }
+
+      @Override
+      public OptionalLong newAlias() {
+        return OptionalLong.of(
+            BlockNote.aliasOf(replica.name() + temporary + replica.time().wallMillis()));
+      }
+
+      @Override
       public boolean besideFormerIds() {
         return !replica.shard().allKnowIdentities();
       }
@@ -643,7 +661,7 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
             .position()
             .map(change -> commit.run(parts, positions.znodes(), change))
             .orElseGet(() -> commit.run(parts));
-    return committed(ids, result);
+    return committed(ids, result, znodes::note);
   }
 
   /** Records how the rows of a token were split, and refuses another split. */
@@ -663,12 +681,19 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
   }
 
   /** What became of the parts of an insert, whose ids are given unless it has none. */
-  public static TableInsert.Committed committed(List<PartIds> ids, InsertCommit.Result result) {
+  public static TableInsert.Committed committed(
+      List<PartIds> ids, InsertCommit.Result result, Function<PartIds, Optional<BlockNote>> notes) {
     List<String> holders = new ArrayList<>();
     List<List<String>> holdersById = new ArrayList<>();
     for (int i = 0; i < ids.size(); i++) {
       InsertCommit.Outcome outcome = result.outcomes().get(i);
-      holders.add(holder(outcome, ids.get(i).former().unified()));
+      String holder = holder(outcome, ids.get(i).former().unified());
+      holders.add(
+          notes
+              .apply(ids.get(i))
+              .filter(any -> outcome.part().isPresent())
+              .map(note -> note.holder(holder))
+              .orElse(holder));
       holdersById.add(
           ids.get(i).holders(id -> ReplicaIds.find(id, outcome.holders()), holders.get(i)));
     }

@@ -41,7 +41,9 @@ import java.util.stream.Stream;
  * <p>The targets of views know rows by the name of their source's part. A transaction gives that
  * name only at its commit, so the claim {@code holder} has the block number that they have seen.
  *
- * <p>The claim {@code insert1} identifies the whole insert that has brought a block.
+ * <p>The claim {@code insert1} identifies the whole insert that has brought a block. {@code whole1}
+ * marks a block that a view has got whole, and {@code alias1} has the number that its parts share
+ * as their holder.
  *
  * <p>Adjacent records with the same claim {@code together} leave the window with the last of them.
  *
@@ -52,12 +54,14 @@ import java.util.stream.Stream;
  * <p>Guarded by its owner's lock.
  */
 public final class DeduplicationLog implements AutoCloseable {
+  /** The claim with the block number by which views know a part. */
+  public static final String HOLDER = "holder";
+
   static final String DIRECTORY = "deduplication_logs";
 
   private static final Pattern FILE = Pattern.compile("deduplication_log_([1-9][0-9]{0,17})\\.txt");
   private static final String IDENTITY = "identity-1:";
   private static final String CLAIM = "claim-1:";
-  private static final String HOLDER = "holder";
   private static final String TOGETHER = "together";
   private static final Pattern CLAIM_LINE =
       Pattern.compile("2\t[^\t]+\t" + CLAIM + "(\\w+):([0-9]{1,18})");

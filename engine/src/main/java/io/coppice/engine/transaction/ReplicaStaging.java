@@ -302,7 +302,8 @@ public final class ReplicaStaging implements TableInsert.Commit {
             ids,
             new InsertCommit.Result(
                 texts.stream().map(own -> InsertCommit.Outcome.of(Optional.empty(), own)).toList(),
-                0));
+                0),
+            any -> Optional.empty());
     return new TableInsert.Committed(parts, holders.holders(), 0, holders.holdersById());
   }
 

@@ -2,7 +2,6 @@ package io.coppice.engine.transaction;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import io.coppice.base.hash.SipHash;
 import io.coppice.coordination.Coordinator;
 import io.coppice.coordination.Op;
 import io.coppice.coordination.Read;
@@ -30,7 +29,6 @@ import io.coppice.replicated.replica.Tenure;
 import io.coppice.replicated.replica.Znodes;
 import io.coppice.replicated.znode.PartHeader;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -293,8 +291,7 @@ final class ReplicaWrites {
   /** What follows the part's name in the ids of the next insert. No other insert has the same. */
   String nextSuffix(Optional<BlockNote> note, long session) {
     String unique = session + " " + replica().name() + " " + transaction + " " + ++aliases;
-    return BlockNote.textWithAlias(
-        note, SipHash.hash128(unique.getBytes(StandardCharsets.UTF_8)).low());
+    return BlockNote.textOfTransaction(note, unique);
   }
 
   /**

@@ -544,6 +544,7 @@ public final class ViewFeed implements GatheredBlock.Observer {
       insert.identify(token(branch, input.token()));
     } else {
       insert.withToken(token(branch, input.token()));
+      insert.ofSourceWithoutIds(source);
       descend(branch.begun.get(branch.begun.size() - 1)); // these keys name no parts
     }
   }
@@ -836,7 +837,7 @@ public final class ViewFeed implements GatheredBlock.Observer {
 
   private void addFormerOrigin(Delivery delivery) {
     ViewFeed feed = delivery.feed();
-    if (feed.source.hasEmptyParts()) {
+    if (feed.source.hasEmptyParts() || delivery.input().wholeToken().isPresent()) {
       List<String> keys = feed.keys(delivery, false);
       ViewInputs.Input input = delivery.input();
       List<String> former = input.wholeToken().isPresent() ? List.of() : feed.keys(delivery, true);

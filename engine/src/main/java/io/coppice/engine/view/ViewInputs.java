@@ -88,7 +88,7 @@ final class ViewInputs {
    * @param identity what the shards prefer, if the token lacks the types of the rows
    * @param name the block's token or identity
    * @param varying the source's columns that may have other values in a retry
-   * @param wholeToken by which earlier releases know the block if a partition folds to nothing
+   * @param wholeToken by which a target knows the block if an earlier attempt was not divided
    */
   record Input(
       Optional<int[]> rows,
@@ -174,8 +174,12 @@ final class ViewInputs {
         if (!earlier().hasRows()) {
           return List.of(joined.get(0).orWhole(former));
         }
-      } else if (!mayAlwaysDivide(division, reached)) {
+      } else if (!mayAlwaysDivide(division, reached) && !wasDivided()) {
         return whole(wholeToken(token));
+      }
+      // MODIFY QUERY may have come between the attempts.
+      if (feeding == Feeding.DIRECT && !source.hasEmptyParts() && earlier().hasRows()) {
+        former = Optional.of(wholeToken(token));
       }
     }
     List<Input> inputs = new ArrayList<>();
@@ -185,6 +189,11 @@ final class ViewInputs {
               .orWhole(former));
     }
     return inputs;
+  }
+
+  /** Whether views have got each partition by itself in an earlier attempt. */
+  private boolean wasDivided() throws IOException {
+    return feeding == Feeding.DIRECT && earlier().wasDivided(origin().parts().size());
   }
 
   /** The inputs of a view without those for some partitions. */
