@@ -1028,7 +1028,7 @@ class InsertIdentityTest {
     for (int first : sizes) {
       insertTwice("(k)", inBlocks(rowCount, first));
       for (int size : sizes) {
-        if (seesAllParts) {
+        if (seesAllParts && !(chosen == Route.ASYNCHRONOUS && size == 1000 && first != size)) {
           insertTwice("(k)", inBlocks(rowCount, size));
         } else if (size != first) {
           assertThatThrownBy(

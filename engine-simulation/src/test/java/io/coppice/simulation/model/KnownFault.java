@@ -13,17 +13,7 @@ import java.util.stream.Stream;
  * is put down to a fault only if its script passes without those lines. Each also has a script in
  * {@code known-faults/}, which must still fail.
  */
-enum KnownFault {
-  /** A target has other ids for a view that needs whole blocks, so it misses the retry. */
-  RETRY_AFTER_MODIFY_QUERY(
-      at ->
-          at.earlier("MODIFY QUERY").findAny().isPresent()
-              && !at.line.get("rows").isEmpty()
-              && at.earlier(".*")
-                  .anyMatch(
-                      past ->
-                          past.line().get("rows").equals(at.line.get("rows"))
-                              || at.sharesRowsWith(past.line())));
+enum KnownFault ;
 
   static final Set<KnownFault> ALL = EnumSet.allOf(KnownFault.class);
 
@@ -42,14 +32,6 @@ enum KnownFault {
   private record Situation(ModelRun run, Line line) {
     Stream<ModelRun.Past> earlier(String actions) {
       return run.history.stream().filter(past -> past.line().has(actions));
-    }
-
-    boolean sharesRowsWith(Line other) {
-      List<Map<String, Long>> own = Inserts.sent(line.calls().get(0));
-      List<Map<String, Long>> others = Inserts.sent(other.calls().get(0));
-      return !line.get("rows").isEmpty()
-          && !own.equals(others)
-          && !Collections.disjoint(own, others);
     }
   }
 }
