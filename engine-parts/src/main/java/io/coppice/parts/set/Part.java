@@ -33,9 +33,6 @@ public final class Part {
   /** Whether a failed commit may have left it under its name. */
   volatile boolean stranded;
 
-  /** See {@link #isDropped}. */
-  volatile boolean dropped;
-
   private volatile boolean spanned;
   private volatile boolean ofDrop;
   private volatile boolean frozen;
@@ -75,15 +72,6 @@ public final class Part {
   @Internal
   public long change() {
     return origin.change;
-  }
-
-  /**
-   * Whether all its rows have left the table: it was removed or emptied, or a part that covers it
-   * was. A later merge that spans its blocks does not change that.
-   */
-  @Internal
-  public boolean isDropped() {
-    return origin.dropped;
   }
 
   /** Notes that a wider part will replace this one, and may have been made without its rows. */
@@ -180,7 +168,6 @@ public final class Part {
   /** The one way back: what covered it has turned out not to count. */
   void revive() {
     state = PartState.ACTIVE;
-    dropped = false;
   }
 
   void loaded(LoadedPart part) {

@@ -12,6 +12,8 @@ import io.coppice.parts.format.ChecksumsFile;
 import io.coppice.parts.name.DetachedName;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.LoadedPart;
+import io.coppice.parts.set.Removals.Kind;
+import io.coppice.parts.set.Removals.Removal;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -150,8 +152,9 @@ public final class PartSet {
   @GuardedBy("lock")
   private long change;
 
-  private volatile long lastRemoval;
-  private volatile long lastEmptyPart;
+  /** The end of the log. */
+  @GuardedBy("lock")
+  private Removals removals = new Removals();
 
   @GuardedBy("lock")
   private long lastDrop;
@@ -162,9 +165,10 @@ public final class PartSet {
    * The active parts of one moment. Nothing holds them.
    *
    * @param change grows whenever parts come or go
+   * @param removals all that leaves afterwards
    */
   @Internal
-  public record Version(List<Part> parts, long rewrites, long change) {
+  public record Version(List<Part> parts, long rewrites, long change, Removals removals) {
     public boolean has(Part part) {
       int at = place(parts, part.name());
       return at < parts.size() && parts.get(at).equals(part);
@@ -778,28 +782,34 @@ public final class PartSet {
     pinned = which;
   }
 
-  /**
-   * The last {@linkplain Version#change change} in which rows left without a part that covers them.
-   */
+  /** Logs removals that the parts do not show, for all versions so far. */
   @Internal
-  public long lastRemoval() {
-    return lastRemoval;
+  public void note(List<Removal> more) {
+    lock.lock();
+    try {
+      for (Removal removal : more) {
+        removals = removals.append(removal);
+      }
+      publish();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** The same for one whose extent is unknown. */
+  @Internal
+  public void note(Kind kind) {
+    note(List.of(Removal.anywhere(kind)));
   }
 
   /**
-   * As {@link #lastRemoval}, but any new part without rows counts too. It leaves no other trace
-   * once it is cleaned away.
+   * The last {@linkplain Version#change change} that removed rows, or added a part {@linkplain
+   * Part#ofDrop of a drop}.
    */
-  @Internal
-  public long lastRemovalOrEmptyPart() {
-    return Math.max(lastRemoval, lastEmptyPart);
-  }
-
-  /** As {@link #lastRemoval}, but a part {@linkplain Part#ofDrop of a drop} counts too. */
   public long lastDrop() {
     lock.lock();
     try {
-      return Math.max(lastDrop, lastRemoval);
+      return lastDrop;
     } finally {
       lock.unlock();
     }
@@ -1295,15 +1305,13 @@ public final class PartSet {
         // before.
         boolean dropped = part.loaded().orElseThrow().rowCount() == 0;
         if (dropped) {
-          lastEmptyPart = change;
+          removals = removals.append(Removal.of(Kind.EMPTIED, name));
         }
         for (Part other : coveredBy(name)) {
           if (other.state() == PartState.ACTIVE) {
-            other.dropped = dropped;
             outdate(other, !dropped);
             covered.add(other);
           } else if (dropped && other.state() == PartState.OUTDATED) {
-            other.dropped = true;
             endLifetime(other);
           }
         }
@@ -1359,19 +1367,12 @@ public final class PartSet {
   }
 
   @GuardedBy("lock")
-  private void drop(Part part) {
-    coveredBy(part.name()).stream()
-        .filter(other -> other.state() == PartState.OUTDATED)
-        .forEach(source -> source.dropped = true);
-    part.dropped = true;
-    outdate(part, false);
-  }
-
-  @GuardedBy("lock")
   private void takeOut(Part part) {
-    drop(part);
-    if (!part.name().patch() && part.loaded().orElseThrow().rowCount() > 0) {
-      lastRemoval = ++change;
+    outdate(part, false);
+    boolean hasRows = !part.name().patch() && part.loaded().orElseThrow().rowCount() > 0;
+    removals = removals.append(Removal.of(hasRows ? Kind.ROWS : Kind.NO_ROWS, part.name()));
+    if (hasRows) {
+      lastDrop = ++change;
     }
   }
 
@@ -1425,7 +1426,7 @@ public final class PartSet {
       lock.lock();
       try {
         if (removing && held.state() == PartState.ACTIVE) {
-          drop(held);
+          takeOut(held);
           publish();
         }
       } finally {
@@ -1494,7 +1495,7 @@ public final class PartSet {
       return;
     }
     active = index.all();
-    observer.accept(new Version(active, rewrites, change));
+    observer.accept(new Version(active, rewrites, change, removals));
   }
 
   @GuardedBy("lock")

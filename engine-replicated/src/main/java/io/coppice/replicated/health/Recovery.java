@@ -16,6 +16,7 @@ import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSet;
 import io.coppice.parts.set.PartState;
+import io.coppice.parts.set.Removals;
 import io.coppice.replicated.execute.Detaching;
 import io.coppice.replicated.execute.Downloads;
 import io.coppice.replicated.insert.DedupIds;
@@ -115,7 +116,7 @@ public final class Recovery {
               .toList();
       former.forEach(entry -> awaitedBefore.addAll(entry.produces()));
       markDropped(former);
-      replica.shard().noteCloning(replica.time().monotonicNanos());
+      parts.note(Removals.Kind.ROWS);
     }
     List<Peer> others = lost ? tenure.others() : List.of();
     Optional<Peer> model = lost ? imitate(others) : Optional.empty();

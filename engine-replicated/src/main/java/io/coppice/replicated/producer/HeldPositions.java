@@ -6,6 +6,7 @@ import io.coppice.base.duty.Turn;
 import io.coppice.base.error.EngineException;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
+import io.coppice.parts.set.Removals;
 import io.coppice.replicated.queue.Activity;
 import io.coppice.replicated.queue.QueueEntry;
 import io.coppice.replicated.replica.Checkpoint;
@@ -77,8 +78,6 @@ public final class HeldPositions {
     /** The version of the znode of all producers at the last read; empty before the first. */
     volatile Optional<Integer> rootVersion = Optional.empty();
 
-    final long begunNanos = replica.time().monotonicNanos();
-
     /** Was made when a read last found that version changed. */
     volatile Optional<Checkpoint> lastEdit = Optional.empty();
 
@@ -137,6 +136,7 @@ public final class HeldPositions {
 
   /** Follows the positions during an epoch. */
   public void follow(Tenure tenure) {
+    replica.parts().note(Removals.Kind.POSITIONS); // the last epoch may have missed an edit
     Following now = new Following(tenure);
     tenure
         .log()
@@ -240,23 +240,22 @@ public final class HeldPositions {
       now.tenure.changed(); // for the cleanup, which refreshes them
     }
     if (version.get() != now.editCount()) {
-      now.lastEdit = Optional.of(now.tenure.log().checkpoint(this));
+      now.lastEdit = Optional.of(now.tenure.log().checkpoint(Removals.Kind.POSITIONS));
     }
     now.rootVersion = version;
     return now;
   }
 
   /**
-   * Whether a position may have been set back or dropped by an edit that this replica had not
-   * caught up with at some moment of the monotonic clock. Any edit or pause counts, and so does a
-   * new epoch. 1 RTT.
+   * Whether a position may have been set back or dropped by an edit that the replica's {@link
+   * Removals} lack so far. Any edit or pause counts. 1 RTT.
    */
-  public boolean mayBeEditedSince(Tenure tenure, long nanos) {
+  public boolean isBehindEdits(Tenure tenure) {
     int edits = znodes.version(tenure).orElse(0);
     return following
         .filter(now -> now.tenure.equals(tenure))
-        .filter(now -> now.editCount() == edits && now.begunNanos - nanos < 0)
-        .filter(now -> now.lastEdit.stream().allMatch(edit -> edit.wasReachedBefore(nanos)))
+        .filter(now -> now.editCount() == edits)
+        .filter(now -> now.lastEdit.stream().allMatch(Checkpoint::isReached))
         .isEmpty();
   }
 

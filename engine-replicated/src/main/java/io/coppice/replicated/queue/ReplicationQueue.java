@@ -73,10 +73,6 @@ public final class ReplicationQueue {
   @GuardedBy("this")
   private long doneBarriers;
 
-  /** When it last got an entry that drops parts. An earlier queue may have got one at its end. */
-  @GuardedBy("this")
-  private long lastDropNanos;
-
   /** How many open entries produce a part. */
   @GuardedBy("this")
   private final Map<PartName, Integer> awaited = new HashMap<>();
@@ -103,7 +99,6 @@ public final class ReplicationQueue {
     this.parts = parts;
     this.time = time;
     this.changed = changed;
-    this.lastDropNanos = time.monotonicNanos();
     for (Lane lane : Lane.values()) {
       open.put(lane, new LinkedHashSet<>());
     }
@@ -125,7 +120,6 @@ public final class ReplicationQueue {
           barriers.add(entry);
         }
         if (entry.drops().isPresent()) {
-          lastDropNanos = entry.notBeforeNanos;
           cancelWithin(entry.drops().get());
         }
       }
@@ -627,11 +621,6 @@ public final class ReplicationQueue {
   /** Whether an open entry produces this very part. */
   public synchronized boolean awaits(PartName part) {
     return awaited.containsKey(part);
-  }
-
-  /** Whether an entry that drops parts may have come since a moment of the monotonic clock. */
-  public synchronized boolean mayHaveDropSince(long nanos) {
-    return lastDropNanos - nanos >= 0;
   }
 
   /** Whether an open entry drops a part. */

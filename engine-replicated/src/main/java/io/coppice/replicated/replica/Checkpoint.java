@@ -1,35 +1,34 @@
 package io.coppice.replicated.replica;
 
+import io.coppice.parts.set.Removals;
 import io.coppice.replicated.queue.QueueEntry;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
 
 /**
- * Tells since when a replica has carried out all log entries and mutations that there were at some
- * moment. Its {@link LogPuller} keeps it up to date. Thread-safe.
+ * Tells whether a replica has carried out all log entries and mutations that there were at some
+ * moment. It then logs the removal that the snapshots until then may not show. Its {@link
+ * LogPuller} keeps it up to date. Thread-safe.
  */
 public final class Checkpoint {
   private final Tenure tenure;
+  private final Removals.Kind removal;
 
   /** Empty until the log was pulled. */
   private volatile Optional<Work> awaited = Optional.empty();
 
-  private volatile Optional<Long> reachedNanos = Optional.empty();
+  private volatile boolean reached;
 
   private record Work(Set<QueueEntry> entries, String lastMutation) {}
 
-  Checkpoint(Tenure tenure) {
+  Checkpoint(Tenure tenure, Removals.Kind removal) {
+    this.removal = removal;
     this.tenure = tenure;
   }
 
-  /** Whether it was reached before a moment of the monotonic clock. */
-  public boolean wasReachedBefore(long nanos) {
-    return reachedNanos.filter(reached -> reached - nanos < 0).isPresent();
-  }
-
-  boolean isReached() {
-    return reachedNanos.isPresent();
+  public boolean isReached() {
+    return reached;
   }
 
   /** Notes the end of a pull that began after this checkpoint was made. */
@@ -47,7 +46,8 @@ public final class Checkpoint {
   /** Looks at the replica's progress, and returns whether the checkpoint is reached. */
   boolean update() {
     if (!isReached() && awaited.filter(this::isDone).isPresent()) {
-      reachedNanos = Optional.of(tenure.replica().time().monotonicNanos());
+      tenure.replica().parts().note(removal);
+      reached = true;
       awaited = Optional.empty();
     }
     return isReached();

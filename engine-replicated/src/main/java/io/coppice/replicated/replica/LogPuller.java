@@ -10,6 +10,7 @@ import io.coppice.coordination.Read;
 import io.coppice.coordination.SequentialName;
 import io.coppice.coordination.Znode;
 import io.coppice.parts.name.PartName;
+import io.coppice.parts.set.Removals;
 import io.coppice.replicated.log.Action;
 import io.coppice.replicated.log.LogEntry;
 import io.coppice.replicated.log.MutationEntry;
@@ -64,7 +65,7 @@ public final class LogPuller {
   private final Runnable watch = this::noticed;
 
   /** Those that are not reached, by their owners. */
-  private final Map<Object, Checkpoint> checkpoints = new ConcurrentHashMap<>();
+  private final Map<Removals.Kind, Checkpoint> checkpoints = new ConcurrentHashMap<>();
 
   private volatile ObjLongConsumer<List<QueueEntry>> listener = (entries, next) -> {};
   private volatile boolean started;
@@ -107,6 +108,7 @@ public final class LogPuller {
     // A full disk may have left them unrecorded.
     learnTransactions(unrecorded.load());
     learnTransactions(UnrecordedTransactions.in(entries));
+    replica.parts().note(Removals.Kind.IDS); // an earlier queue may have got a drop at its end
     tenure.queue().add(entries);
   }
 
@@ -200,10 +202,12 @@ public final class LogPuller {
     pulling.wake();
   }
 
-  /** A checkpoint for all that this session sees now. The owner's last one is no longer updated. */
-  public Checkpoint checkpoint(Object owner) {
-    Checkpoint checkpoint = new Checkpoint(tenure);
-    checkpoints.put(owner, checkpoint);
+  /**
+   * A checkpoint for all that this session sees now. The last one of its kind is no longer updated.
+   */
+  public Checkpoint checkpoint(Removals.Kind removal) {
+    Checkpoint checkpoint = new Checkpoint(tenure, removal);
+    checkpoints.put(removal, checkpoint);
     noticed();
     return checkpoint;
   }
@@ -355,6 +359,9 @@ public final class LogPuller {
       znodes.store(entries, next);
     }
     listener.accept(read, next);
+    if (entries.stream().anyMatch(entry -> entry.drops().isPresent())) {
+      replica.parts().note(Removals.Kind.IDS);
+    }
     tenure.queue().add(entries);
     pointer = next;
     tenure.counters().check(replica.paths().log(), pointer);

@@ -5,6 +5,7 @@ import io.coppice.coordination.MultiResult;
 import io.coppice.coordination.Op;
 import io.coppice.coordination.Read;
 import io.coppice.coordination.Znode;
+import io.coppice.parts.set.Removals;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
@@ -51,20 +52,16 @@ public final class RestoresZnode {
               .flatMap(
                   last ->
                       last.change().filter(one -> one.isReached() || last.tenure().equals(tenure)))
-              .or(() -> node.map(any -> tenure.log().checkpoint(this)));
+              .or(() -> node.map(any -> tenure.log().checkpoint(Removals.Kind.RESTORE)));
       seen = Optional.of(new Seen(tenure, version, Znodes.text(node), change));
     }
   }
 
-  /**
-   * Whether a RESTORE may have run that this replica had not caught up with at a moment of the
-   * monotonic clock. 1 RTT.
-   */
-  public boolean mayHaveRunSince(Tenure tenure, long nanos) {
+  /** Whether a RESTORE may have run that the replica's {@link Removals} lack so far. 1 RTT. */
+  public boolean isBehind(Tenure tenure) {
     update(tenure, tenure.session().get(tenure.paths().of(NAME)));
     Seen now = seen.orElseThrow();
-    return !now.text().isEmpty()
-        || now.change().filter(one -> !one.wasReachedBefore(nanos)).isPresent();
+    return !now.text().isEmpty() || now.change().filter(one -> !one.isReached()).isPresent();
   }
 
   /** The operations that write it from a replica's copy, when the table's znodes are restored. */

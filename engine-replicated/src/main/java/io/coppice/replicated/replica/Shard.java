@@ -39,7 +39,6 @@ public final class Shard {
   private volatile Optional<Map<String, Peer>> peers = Optional.empty();
   private volatile Optional<String> leader = Optional.empty();
   private volatile Optional<Boolean> statistics = Optional.empty();
-  private volatile Optional<Long> clonedNanos = Optional.empty();
   private volatile boolean allCurrent;
   private volatile boolean allReadPartitionIds;
   private volatile boolean oldIds = true;
@@ -125,16 +124,6 @@ public final class Shard {
   /** The RESTORE statements that have not finished with the table. */
   public RestoresZnode restores() {
     return restores;
-  }
-
-  /** Notes that the replica begins to clone another, at a moment of the monotonic clock. */
-  public void noteCloning(long nanos) {
-    clonedNanos = Optional.of(nanos);
-  }
-
-  /** Whether it has done so since a moment. It may then have missed any drop. */
-  public boolean hasClonedSince(long nanos) {
-    return clonedNanos.filter(cloned -> cloned - nanos >= 0).isPresent();
   }
 
   /** The partitions in which the replica's last session has asked for a block number. */

@@ -11,7 +11,6 @@ import io.coppice.engine.store.DeduplicationLog;
 import io.coppice.engine.store.Patches;
 import io.coppice.engine.table.AddedChecks;
 import io.coppice.engine.table.PartCopier;
-import io.coppice.engine.table.TableContents;
 import io.coppice.engine.table.TableState;
 import io.coppice.engine.table.UniqueKey;
 import io.coppice.engine.version.JointPublications;
@@ -21,6 +20,7 @@ import io.coppice.parts.name.PartName;
 import io.coppice.parts.sent.SplitClaim;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSet;
+import io.coppice.parts.set.Removals;
 import io.coppice.parts.write.WrittenPart;
 import io.coppice.replicated.producer.PositionChange;
 import java.io.IOException;
@@ -29,7 +29,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
@@ -51,7 +50,6 @@ public final class LocalInserts {
   private final Lock idsLock = new ReentrantLock();
 
   private final DeduplicationLog deduplication;
-  private final ForgottenIds forgotten;
 
   /** The {@link #lastDrop} whose ids are forgotten. */
   private volatile long followedDrop;
@@ -75,8 +73,7 @@ public final class LocalInserts {
     this.parts = table.partSet();
     this.afterCommit = afterCommit;
     this.deduplication = new DeduplicationLog(table.disks().home(), remembered());
-    this.forgotten = new ForgottenIds(table);
-    deduplication.watch(forgotten::add);
+    deduplication.watch(this::noteForgotten);
     if (!table.readOnly()) {
       table.cancelled().load();
       for (Part part : parts.emptyParts()) {
@@ -362,19 +359,16 @@ public final class LocalInserts {
         && !table.cancelled().covers(inserted);
   }
 
-  /** See {@link DeduplicationLog#watch}. The watcher runs while no other thread has the ids. */
-  public Runnable watchForgotten(Consumer<PartName> watcher) {
-    return deduplication.watch(entries -> entries.forEach(entry -> watcher.accept(entry.part())));
-  }
-
-  /** Whether one of some parts has the rows of an insert whose ids a drop has taken. */
-  public boolean haveDropped(List<Part> ofSnapshot, List<PartIds> ids) {
-    return forgotten.anyIn(ofSnapshot, ids);
-  }
-
-  /** The same for an insert whose rows were cancelled or deleted before a snapshot. */
-  public boolean haveDroppedEmptied(TableContents snapshot, List<PartIds> ids) {
-    return forgotten.anyEmptiedIn(snapshot, ids);
+  private void noteForgotten(List<DeduplicationLog.Entry> entries) {
+    if (!entries.isEmpty()) {
+      parts.note(
+          entries.stream()
+              .map(
+                  one ->
+                      new Removals.Removal(
+                          Removals.Kind.IDS, Optional.of(one.part()), Optional.of(one.block())))
+              .toList());
+    }
   }
 
   /** Whether it has an id of one of some inserted parts. */

@@ -18,7 +18,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -85,7 +84,7 @@ public final class DeduplicationLog implements AutoCloseable {
   /** What a crash has left of a {@link #nextFile}. ClickHouse would take it for a log. */
   private final List<String> unfinished = new ArrayList<>();
 
-  private final Set<Consumer<List<Entry>>> watchers = ConcurrentHashMap.newKeySet();
+  private Consumer<List<Entry>> watcher = entries -> {};
 
   private long window;
   private boolean directorySynced;
@@ -371,16 +370,12 @@ public final class DeduplicationLog implements AutoCloseable {
   /** Forgets blocks in memory. The caller makes that durable. */
   public void noteForgotten(List<Entry> entries) {
     entries.forEach(entry -> remove(entry.block()));
-    watchers.forEach(watcher -> watcher.accept(entries));
+    watcher.accept(entries);
   }
 
-  /**
-   * Reports the blocks that are forgotten, until the result is run. A block that only leaves the
-   * window does not count. Any thread may call both.
-   */
-  public Runnable watch(Consumer<List<Entry>> watcher) {
-    watchers.add(watcher);
-    return () -> watchers.remove(watcher);
+  /** Reports the blocks that are forgotten. A block that only leaves the window does not count. */
+  public void watch(Consumer<List<Entry>> given) {
+    watcher = given;
   }
 
   /**

@@ -4,6 +4,7 @@ import io.coppice.engine.store.Mutations;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSet;
+import io.coppice.parts.set.Removals;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -100,7 +101,7 @@ public final class TableContents {
 
   /** The same for a part that is known by its name and its {@link Part#change}. */
   public boolean hasRowsOf(PartName part, long change) {
-    return isNoOlderThan(change) && hidden.stream().allMatch(part::disjoint);
+    return change <= active.change() && hidden.stream().allMatch(part::disjoint);
   }
 
   /** Tells the inserted parts that may be older than these contents, and have no rows in them. */
@@ -127,8 +128,13 @@ public final class TableContents {
     return part.maxBlock() - part.minBlock() + 1;
   }
 
-  /** Whether these contents include a change of the table's {@link PartSet}. */
-  public boolean isNoOlderThan(long change) {
-    return change <= active.change();
+  /** All that has left the table since. */
+  public Removals removals() {
+    return active.removals();
+  }
+
+  /** Whether rows have left since, or an empty part has come, which may stand for a dropped one. */
+  public boolean mayHaveLostParts() {
+    return removals().has(Removals.Kind.ROWS, Removals.Kind.EMPTIED);
   }
 }

@@ -5,8 +5,8 @@ import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSet;
 import io.coppice.parts.set.PartSnapshot;
+import io.coppice.parts.set.Removals;
 import io.coppice.replicated.transaction.Readers;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
@@ -26,7 +26,7 @@ public final class TablePublisher {
 
   // Guarded by the monitor of the store.
   private TableState.Present schema;
-  private PartSet.Version active = new PartSet.Version(List.of(), 0, 0);
+  private PartSet.Version active = new PartSet.Version(List.of(), 0, 0, new Removals());
   private final Set<PartName> hidden = new HashSet<>();
   private Set<PartName> concealed = Set.of();
   private boolean paused;
@@ -114,7 +114,8 @@ public final class TablePublisher {
             : new PartSet.Version(
                 active.parts().stream().filter(part -> !concealed.contains(part.name())).toList(),
                 active.rewrites(),
-                active.change());
+                active.change(),
+                active.removals());
     withholding =
         withheld
             .map(which -> withholding.next(counted, which))
@@ -217,19 +218,6 @@ public final class TablePublisher {
     return store.pinned().stream().map(this::contentsIn).distinct().toList();
   }
 
-  /** The same, and those that new transactions still get while a commit is not published. */
-  public List<TableContents> ofTransactions() {
-    List<TableContents> all = new ArrayList<>();
-    store.atomically(
-        () -> {
-          all.addAll(pinned());
-          if (paused) {
-            all.add(contentsIn(store.current()));
-          }
-        });
-    return all;
-  }
-
   /**
    * Sets all contents so far apart from later ones, even if no part changes.
    *
@@ -258,7 +246,7 @@ public final class TablePublisher {
                 : then.active.has(part);
     return isCurrent(version)
         || (contentsIn(store.current()).visible().stream().allMatch(known)
-            && then.isNoOlderThan(table.partSet().lastRemovalOrEmptyPart()));
+            && !then.mayHaveLostParts());
   }
 
   /** Whether the table has not changed since a version. */

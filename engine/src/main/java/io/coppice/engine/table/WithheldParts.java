@@ -38,7 +38,12 @@ record WithheldParts(PartSet.Version shown, List<Part> hidden, List<Part> replac
     visible.sort((one, other) -> one.name().compareTo(other.name()));
     return new WithheldParts(
         new PartSet.Version(
-            Collections.unmodifiableList(visible), active.rewrites(), active.change()),
+            Collections.unmodifiableList(visible),
+            active.rewrites(),
+            active.change(),
+            kept.isEmpty()
+                ? active.removals()
+                : shown.removals()), // a hidden part may have emptied them
         nowHidden,
         kept);
   }

@@ -11,6 +11,8 @@ import io.coppice.engine.store.DeduplicationLog;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.sent.SplitClaim;
 import io.coppice.parts.set.Part;
+import io.coppice.parts.set.PartState;
+import io.coppice.parts.set.Removals;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -57,11 +59,6 @@ final class AddedIds {
   /** The same for parts that a mutation had emptied. They keep their ids for a while. */
   private final Set<PartName> repeatedEmpty = new HashSet<>();
 
-  /** Whether a drop has taken one of them. Its block may lie within a merged part by now. */
-  private volatile boolean lostRepeat;
-
-  private final Runnable stopWatching;
-
   /**
    * Whether it has stored an insert that its snapshot has too, and another writer has dropped
    * since.
@@ -96,18 +93,16 @@ final class AddedIds {
   AddedIds(TableWrites writes) {
     this.writes = writes;
     this.table = writes.storage.localInserts();
-    this.stopWatching = table.watchForgotten(this::noteForgotten);
   }
 
-  /** Runs on the thread of any writer. */
-  private void noteForgotten(PartName part) {
-    if (repeated.contains(part) || repeatedEmpty.contains(part)) {
-      lostRepeat = true;
-    }
-  }
-
-  void close() {
-    stopWatching.run();
+  /** Whether a drop has taken a repeated insert. Its block may lie within a merged part by now. */
+  private boolean hasLostRepeat() {
+    return writes
+        .snapshot
+        .removals()
+        .of(Removals.Kind.IDS)
+        .flatMap(removal -> removal.range().stream())
+        .anyMatch(part -> repeated.contains(part) || repeatedEmpty.contains(part));
   }
 
   /** Notes that the transaction has changed or dropped a part of the snapshot. */
@@ -252,14 +247,32 @@ final class AddedIds {
       }
       holders.add(own.get(0).holder());
     }
-    reinserted =
-        reinserted
-            || table.haveDropped(
-                writes.original().stream().filter(part -> counts(part.name())).toList(), ids)
-            || table.haveDroppedEmptied(writes.snapshot, ids);
+    reinserted = reinserted || wasInSnapshot(ids);
     TableInsert.Committed known = sifted.named(holders);
     return new TableInsert.Committed(
         sifted.named(names).parts(), known.holders(), 0, known.holdersById());
+  }
+
+  /** Whether the snapshot has had an insert whose ids a drop has taken since. */
+  private boolean wasInSnapshot(List<PartIds> parts) {
+    Set<String> own =
+        parts.stream()
+            .flatMap(part -> part.all().stream())
+            .map(PartIds.Id::unified)
+            .collect(Collectors.toSet());
+    return writes
+        .snapshot
+        .removals()
+        .of(Removals.Kind.IDS)
+        .filter(removal -> removal.id().filter(own::contains).isPresent())
+        .flatMap(removal -> removal.range().stream())
+        .anyMatch(
+            inserted ->
+                writes.snapshot.emptied().test(inserted)
+                    || writes.original().stream()
+                        .filter(part -> part.state() != PartState.ACTIVE)
+                        .map(Part::name)
+                        .anyMatch(part -> counts(part) && !part.disjoint(inserted)));
   }
 
   private void noteNamed(Added part) {
@@ -298,7 +311,7 @@ final class AddedIds {
 
   /** Throws if the rest of the transaction would be committed without a repeated insert. */
   void requireRepeatedRows() {
-    if (lostRepeat || repeated.stream().anyMatch(table::isGone)) {
+    if (hasLostRepeat() || repeated.stream().anyMatch(table::isGone)) {
       throw TransactionErrors.lostRepeat(writes.table.name());
     }
   }

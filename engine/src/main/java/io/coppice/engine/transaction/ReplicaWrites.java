@@ -15,6 +15,7 @@ import io.coppice.engine.version.VersionStore;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.sent.SplitClaim;
 import io.coppice.parts.set.Part;
+import io.coppice.parts.set.Removals;
 import io.coppice.replicated.insert.BlockNote;
 import io.coppice.replicated.insert.ClaimZnodes;
 import io.coppice.replicated.insert.DedupIds;
@@ -39,6 +40,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * The rows, deduplication ids and positions that a transaction adds to one replicated table.
@@ -57,7 +59,6 @@ final class ReplicaWrites {
   private final HeldTable held;
   private final TableContents snapshot;
   private final long transaction;
-  private final long begunNanos;
   private final Map<String, SplitClaim> splits = new HashMap<>();
   private final List<ClaimZnodes> claims = new ArrayList<>();
 
@@ -75,11 +76,8 @@ final class ReplicaWrites {
 
   /**
    * @param transaction its number among those of the engine
-   * @param begunNanos just before it took its snapshot, by the monotonic clock
    */
-  ReplicaWrites(
-      ReplicatedStorage storage, VersionStore.Version version, long transaction, long begunNanos) {
-    this.begunNanos = begunNanos;
+  ReplicaWrites(ReplicatedStorage storage, VersionStore.Version version, long transaction) {
     this.storage = storage;
     this.transaction = transaction;
     this.table = storage.state();
@@ -189,7 +187,7 @@ final class ReplicaWrites {
   /** Whether no parts have come since the snapshot, not even such as have gone again. */
   private boolean hasSameBlocks() {
     return table.partSet().active().stream().allMatch(snapshot::hasBlocksOf)
-        && snapshot.isNoOlderThan(table.partSet().lastRemovalOrEmptyPart());
+        && !snapshot.mayHaveLostParts();
   }
 
   /** Waits until the rows that the table had already have the quorum of the whole transaction. */
@@ -274,14 +272,15 @@ final class ReplicaWrites {
     }
     // A merge may span a dropped part, and a restored replica gives its name to another one.
     List<PartName> kept =
-        held.storedParts().stream().filter(part -> !mayBeDropped(part)).map(Part::name).toList();
+        held.storedParts().stream().filter(droppedParts().negate()).map(Part::name).toList();
     return repeated.stream().anyMatch(part -> kept.stream().allMatch(part::disjoint))
         && ReplicaWaits.during(storage.protocol(), this::hasLaterDrop);
   }
 
   /** A clone skips the drop of a part of the snapshot, and may fetch a merge that spans it. */
-  private boolean mayBeDropped(Part part) {
-    return part.isDropped() || part.isSpanned() || replica().shard().hasClonedSince(begunNanos);
+  private Predicate<Part> droppedParts() {
+    Predicate<PartName> dropped = snapshot.removals().droppedParts();
+    return part -> part.isSpanned() || dropped.test(part.name());
   }
 
   private boolean isBelowQuorum(ReplicatedInsert waited) {
@@ -321,7 +320,7 @@ final class ReplicaWrites {
       try {
         List<PartName> coming = ReplicaWaits.during(storage.protocol(), ReplicaWrites::comingDrops);
         reinserts.check(
-            part -> mayBeDropped(part) || !coming.stream().allMatch(part.name()::disjoint),
+            droppedParts().or(part -> !coming.stream().allMatch(part.name()::disjoint)),
             () -> ReplicaWaits.during(storage.protocol(), this::mayBeSetBack));
       } catch (EngineException e) {
         return true;
@@ -342,11 +341,12 @@ final class ReplicaWrites {
 
   private boolean hasLaterDrop(Tenure tenure) {
     tenure.log().pull();
-    return tenure.queue().mayHaveDropSince(begunNanos) || mayBeRestored(tenure);
+    return snapshot.removals().has(Removals.Kind.IDS) || mayBeRestored(tenure);
   }
 
   private boolean mayBeRestored(Tenure tenure) {
-    return replica().shard().restores().mayHaveRunSince(tenure, begunNanos);
+    return replica().shard().restores().isBehind(tenure)
+        || snapshot.removals().has(Removals.Kind.RESTORE);
   }
 
   /**
@@ -357,7 +357,8 @@ final class ReplicaWrites {
     return isRewritten(tenure)
         && (mayBeRestored(tenure)
             || (reinserts.byProducer()
-                && storage.protocol().positions().mayBeEditedSince(tenure, begunNanos)));
+                && (storage.protocol().positions().isBehindEdits(tenure)
+                    || snapshot.removals().has(Removals.Kind.POSITIONS))));
   }
 
   private boolean mayHaveLostRows() {

@@ -33,15 +33,12 @@ final class ReplicatedWrites {
   private final StorageContext context;
   private final VersionStore.Version version;
   private final long transaction;
-  private final long begunNanos;
   private final Map<UUID, ReplicaWrites> tables = new ConcurrentSkipListMap<>();
 
-  ReplicatedWrites(
-      StorageContext context, VersionStore.Version version, long transaction, long begunNanos) {
+  ReplicatedWrites(StorageContext context, VersionStore.Version version, long transaction) {
     this.context = context;
     this.version = version;
     this.transaction = transaction;
-    this.begunNanos = begunNanos;
   }
 
   boolean isEmpty() {
@@ -84,7 +81,7 @@ final class ReplicatedWrites {
     }
     if (!tables.containsKey(storage.uuid())) {
       tables.values().forEach(written -> requireSameShard(storage, written.storage));
-      tables.put(storage.uuid(), new ReplicaWrites(storage, version, transaction, begunNanos));
+      tables.put(storage.uuid(), new ReplicaWrites(storage, version, transaction));
     }
     ReplicaWrites writes = tables.get(storage.uuid());
     writes.requireSameDefinition();

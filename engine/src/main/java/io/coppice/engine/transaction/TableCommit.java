@@ -16,6 +16,7 @@ import io.coppice.engine.view.RunningInserts;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartState;
+import io.coppice.parts.set.Removals;
 import io.coppice.parts.table.MergingKind;
 import java.io.IOException;
 import java.time.Duration;
@@ -210,7 +211,7 @@ final class TableCommit implements AutoCloseable {
       // The merge may have followed a TTL that is gone again.
       throw TransactionErrors.redefined(table.name());
     }
-    if (!writes.snapshot.isNoOlderThan(table.partSet().lastRemoval())) {
+    if (writes.snapshot.removals().has(Removals.Kind.ROWS)) {
       throw writes.conflict("a part was taken out after the transaction began");
     }
     if (UniqueKey.holds(table.create())

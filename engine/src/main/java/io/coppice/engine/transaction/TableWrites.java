@@ -125,10 +125,11 @@ final class TableWrites {
     List<Part> shown = original().stream().filter(old -> successor(old).isPresent()).toList();
     List<Part> laterPatches =
         Patches.among(parts.active()).stream().filter(Predicate.not(snapshot::hasRowsOf)).toList();
+    Predicate<PartName> dropped = snapshot.removals().droppedParts();
     return shown.stream()
         .anyMatch(
             old ->
-                old.isDropped()
+                dropped.test(old.name())
                     || parts.covering(old.name()).filter(snapshot::hasRowsOf).isEmpty()
                     || !Patches.of(old.name(), laterPatches, Long.MAX_VALUE).isEmpty());
   }
@@ -433,7 +434,6 @@ final class TableWrites {
   /** Deletes what is not committed. */
   void close() {
     try (held) {
-      ids.close();
       added.dropGathered();
       files.discardAll();
     }

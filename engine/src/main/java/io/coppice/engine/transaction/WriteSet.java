@@ -92,11 +92,10 @@ public final class WriteSet {
     this.context = context;
     this.snapshots = snapshots;
     this.loadCount = context.objects().lookups().loadCount();
-    long begunNanos = context.resources().config().time().monotonicNanos();
     this.version = context.resources().versions().pin();
     this.catalog = snapshots.catalogIn(version);
     this.begun = snapshots.open(version, any -> Optional.empty());
-    this.replicas = new ReplicatedWrites(context, version, id, begunNanos);
+    this.replicas = new ReplicatedWrites(context, version, id);
     beginStatement(() -> hasUser, () -> true);
   }
 
