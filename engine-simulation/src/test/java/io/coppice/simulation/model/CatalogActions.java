@@ -34,8 +34,10 @@ final class CatalogActions {
             .when(Draws::replicated)
             .by(CatalogActions::replaceReplica),
         catalog("CREATE VIEW", VIEWS, 0, "CREATE MATERIALIZED VIEW feed TO w AS {viewQuery}")
-            .does(change -> change.state().hasView = true),
-        catalog("MODIFY QUERY", VIEWS, 1, "MODIFY QUERY {viewQuery}").that(Action.Trait.COMMAND),
+            .does(CatalogActions::setView),
+        catalog("MODIFY QUERY", VIEWS, 1, "MODIFY QUERY {viewQuery}")
+            .that(Action.Trait.COMMAND)
+            .does(CatalogActions::setView),
         catalog("CLONE", COPIES, 1, "CREATE OR REPLACE TABLE {table} CLONE AS {otherTable}")
             .when(draws -> !draws.replicated())
             .does(CatalogActions::cloned),
@@ -109,6 +111,14 @@ final class CatalogActions {
     change.table().varies = text.contains("PARTITION BY " + Schema.CLOCK);
     change.table().shared = text.contains("shared_storage");
     change.table().sortsBySum = text.contains("ORDER BY (k, s)");
+    if (create.table().equals(State.TARGET)) {
+      change.state().targetHasPartitions = text.contains("PARTITION BY");
+    }
+  }
+
+  private static void setView(Change change) {
+    change.state().hasView = true;
+    change.state().hadWholeBlocks |= change.step().line().text().contains("LIMIT");
   }
 
   private static void cloned(Change change) {

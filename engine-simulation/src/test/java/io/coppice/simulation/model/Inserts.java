@@ -184,6 +184,12 @@ final class Inserts {
             && (repeated
                 ? table.ids.keySet().stream().anyMatch(id -> id.identity().equals(insert))
                 : !feedsView(change.state(), change.get("table")));
+    // Such a target knows a whole block, also after a drop of some of its partitions in the source.
+    boolean mayHaveBlock =
+        change.state().hadWholeBlocks
+            && !change.state().targetHasPartitions
+            && table.ids.values().stream()
+                .anyMatch(use -> use.insert().equals(insert) && use.fed());
     boolean byPartition = table.replicated() && !gathered;
     for (int from = 0; from < rows.size(); from += blockRows) {
       List<Map<String, Long>> block = rows.subList(from, Math.min(rows.size(), from + blockRows));
@@ -213,7 +219,7 @@ final class Inserts {
                     Collectors.toList()))
             .forEach(
                 (known, some) ->
-                    storeOnce(change, known, insert, repeated, some)
+                    storeOnce(change, known, insert, repeated, mayHaveBlock, some)
                         .ifPresent(
                             use -> some.forEach(row -> table.ids.put(idOf.apply(row), use))));
       }
@@ -276,6 +282,7 @@ final class Inserts {
       Optional<InsertId.Use> known,
       String insert,
       boolean repeated,
+      boolean mayHaveBlock,
       List<Map<String, Long>> rows) {
     InsertId.Use use;
     if (known.isPresent() && isRetry(change, known.get(), insert, repeated)) {
@@ -294,7 +301,9 @@ final class Inserts {
       return Optional.empty();
     }
     if (feedsView(change.state(), change.get("table")) && !use.fed() && change.completes()) {
-      feed(change, rows);
+      if (!(mayHaveBlock && change.either())) {
+        feed(change, rows);
+      }
       use = use.asFed();
     }
     return Optional.of(use);

@@ -1,9 +1,6 @@
 package io.coppice.simulation.model;
 
-import java.util.Collections;
 import java.util.EnumSet;
-import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -13,7 +10,8 @@ import java.util.stream.Stream;
  * is put down to a fault only if its script passes without those lines. Each also has a script in
  * {@code known-faults/}, which must still fail.
  */
-enum KnownFault ;
+enum KnownFault {
+  ;
 
   static final Set<KnownFault> ALL = EnumSet.allOf(KnownFault.class);
 

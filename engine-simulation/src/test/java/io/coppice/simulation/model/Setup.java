@@ -44,7 +44,10 @@ record Setup(Draws draws, Script.World world, Set<Feature> features, Fold fold) 
       Fold target = draws.any(Fold.NONE, Fold.NONE, Fold.SUMMING);
       lines.add(
           create(
-              State.TARGET, List.of("k Int32", "v Int32", "s Int32"), target, BY_KEY + settings()));
+              State.TARGET,
+              List.of("k Int32", "v Int32", "s Int32"),
+              target,
+              draws.any(BY_KEY, "ORDER BY k") + settings()));
       lines.add(draws.fill(Actions.named("CREATE VIEW").template));
     }
     return lines;

@@ -30,6 +30,11 @@ final class State {
 
   boolean hasView;
 
+  /** Whether the view has ever needed whole blocks. */
+  boolean hadWholeBlocks;
+
+  boolean targetHasPartitions;
+
   /** Whether replicated tables write ClickHouse's deduplication ids. */
   boolean hasOtherIds;
 
@@ -52,6 +57,8 @@ final class State {
     copy.paused.addAll(paused);
     copy.late.addAll(late);
     copy.hasView = hasView;
+    copy.hadWholeBlocks = hadWholeBlocks;
+    copy.targetHasPartitions = targetHasPartitions;
     copy.hasOtherIds = hasOtherIds;
     return copy;
   }
@@ -96,7 +103,8 @@ final class State {
         && transactions.equals(state.transactions)
         && paused.equals(state.paused)
         && late.equals(state.late)
-        && hasView == state.hasView;
+        && hasView == state.hasView
+        && hadWholeBlocks == state.hadWholeBlocks;
   }
 
   @Override

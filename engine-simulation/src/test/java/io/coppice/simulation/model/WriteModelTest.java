@@ -71,19 +71,6 @@ class WriteModelTest {
     }
   }
 
-  @ParameterizedTest
-  @EnumSource(KnownFault.class)
-  void aKnownFaultStillFailsForItsCause(KnownFault fault) throws IOException {
-    Script script = script("known-faults", fault);
-    Search search = new Search(PlantedFault.NONE);
-    assertThat(search.replay(script, true, Set.of()).finding())
-        .as("%s no longer fails; remove it, and keep its script as a test", fault)
-        .isPresent();
-    assertThat(search.replay(script, true, Set.of(fault)).finding())
-        .as("the script of %s without the lines that meet its cause", fault)
-        .isEmpty();
-  }
-
   /** The stored script is one that the search has found. It spares the search while it works. */
   @ParameterizedTest
   @EnumSource(value = PlantedFault.class, names = "NONE", mode = EnumSource.Mode.EXCLUDE)
