@@ -2,6 +2,7 @@ package io.coppice.query.resolve;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.distributed.ddl.DdlStatements;
 import io.coppice.engine.alter.Footprint;
 import io.coppice.engine.mergetree.AbstractMergeTreeStorage;
 import io.coppice.engine.view.TableVersion;
@@ -96,6 +97,7 @@ public final class EarlierChanges {
 
   /**
    * An ALTER as statements, of which each subquery that reads the altered table begins a new one.
+   * So does a change of a column that the ALTER renames.
    *
    * @throws EngineException BAD_ARGUMENTS if it would wait for ever for a mutation of its own
    */
@@ -120,6 +122,11 @@ public final class EarlierChanges {
               "table %s: a subquery must wait for the commands ahead of it, but merges are stopped; run SYSTEM START MERGES",
               name.text());
         }
+      }
+      // A MergeTree table divides such commands by itself, and checks them first.
+      if (own.isPresent()
+          || (DdlStatements.followsRename(commands, command)
+              && context.engine().findTable(name).isEmpty())) {
         pieces.add(new Alter(alter.table(), commands, alter.settings()));
         commands = new ArrayList<>();
       }

@@ -331,6 +331,22 @@ class BackupStatementsTest {
     assertThat(sql("SELECT count() FROM u")).isEqualTo("10");
   }
 
+  /** Regression: this BACKUP was refused. */
+  @Test
+  @Tag("extended")
+  void aBackupHasAPendingClearOfARenamedColumn() throws IOException {
+    sql(
+        "CREATE TABLE c (k Int32, x Int32, y Int32, m Int32 MATERIALIZED x + 1) ENGINE = MergeTree PARTITION BY k ORDER BY k");
+    sql("INSERT INTO c VALUES (1, 10, 11), (2, 20, 21)");
+    sql("SYSTEM STOP MERGES");
+    sql("ALTER TABLE c CLEAR COLUMN x IN PARTITION 1 SETTINGS alter_sync = 0");
+    sql("ALTER TABLE c RENAME COLUMN x TO z, RENAME COLUMN y TO x SETTINGS alter_sync = 0");
+    sql("BACKUP TABLE c TO File('b')");
+    sql("RESTORE TABLE c AS u FROM File('b')");
+    assertThat(sql("SELECT z, x, m FROM u ORDER BY k FORMAT CSV").lines())
+        .containsExactly("0,11,1", "20,21,21");
+  }
+
   private void chain() throws IOException {
     sql("BACKUP DATABASE d TO Disk('sim', '1')");
     for (int i = 2; i <= 3; i++) {

@@ -170,15 +170,9 @@ final class TwinTables implements AutoCloseable {
     assertThat(rows(mutated, query)).as("values after narrowing").isEqualTo(before);
   }
 
-  /** A BACKUP is refused while a renamed column has yet to be cleared. */
   void backUp(String statement) throws IOException {
     history.add(statement);
-    Optional<EngineException> refusal = refusal(patched, statement);
-    if (refusal.isPresent()) {
-      assertThat(refusal.get()).hasMessageContaining("has overtaken an unfinished CLEAR COLUMN");
-      finishMutations();
-      run(patched, statement);
-    }
+    run(patched, statement);
     runMutated(statement);
   }
 

@@ -1,5 +1,7 @@
 package io.coppice.engine.backup;
 
+import io.coppice.engine.alter.Footprint;
+import io.coppice.engine.alter.PendingExpiry;
 import io.coppice.engine.alter.RowRules;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Column.DefaultKind;
@@ -7,7 +9,6 @@ import io.coppice.parts.set.Part;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableDependencies;
-import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -77,25 +78,15 @@ record MutationInputs(Set<String> columns, List<TableDefinition.TtlRule> ttl) {
       TableDefinition table, List<Alter.Command> commands, List<String> unstored) {
     TableDependencies dependencies = TableDependencies.of(table);
     Set<String> used = new HashSet<>();
-    Set<String> written = new HashSet<>();
+    Set<String> written = Footprint.of(commands, table).writes();
     for (Alter.Command command : commands) {
       RowRules.collect(command, used);
-      if (command instanceof Alter.Update update) {
-        update.assignments().forEach(assignment -> written.add(assignment.column()));
-      } else if (command instanceof Alter.MaterializeElement materialize) {
-        written.add(materialize.name());
-      } else if (command instanceof Alter.ClearElement clear) {
-        written.addAll(dependencies.columnsNamed(clear.name()));
-      } else if (command instanceof Alter.ModifyColumn modify) {
+      if (command instanceof Alter.ModifyColumn modify) {
         used.add(modify.column().name());
       }
     }
-    dependencies.materializedFrom(written).forEach(column -> written.add(column.name()));
     used.addAll(written);
-    boolean expires =
-        commands.stream().anyMatch(Alter.MaterializeTtl.class::isInstance)
-            || table.ttl().stream()
-                .anyMatch(rule -> !Collections.disjoint(dependencies.ttlInputs(rule), written));
+    boolean expires = PendingExpiry.isCarriedOutBy(commands, table);
     List<TableDefinition.TtlRule> ttl = expires ? table.ttl() : List.of();
     for (TableDefinition.TtlRule rule : ttl) {
       used.addAll(dependencies.ttlInputs(rule));

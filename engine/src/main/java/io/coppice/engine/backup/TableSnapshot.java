@@ -13,10 +13,12 @@ import io.coppice.engine.runtime.Cleanup;
 import io.coppice.engine.store.Mutations;
 import io.coppice.engine.store.Patches;
 import io.coppice.engine.table.PartCopier;
+import io.coppice.engine.table.TableMutations;
 import io.coppice.engine.table.TableState;
 import io.coppice.engine.version.VersionStore;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.TableName;
+import io.coppice.merge.mutate.MutationChain;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSnapshot;
@@ -39,6 +41,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** The definition, parts and pending mutations of a MergeTree table at one moment. */
@@ -94,9 +97,22 @@ final class TableSnapshot implements Closeable {
   }
 
   private void noteMutations(BackupMoment.Notes notes) {
+    List<Alter.Command> all =
+        notes.mutations().stream()
+            .flatMap(one -> one.commands().orElse(List.of()).stream())
+            .toList();
+    int start = 0;
     for (Mutations.Mutation mutation : notes.mutations()) {
       ofPlainTable.put(mutation.number(), mutation);
-      note(mutation.number(), Map.of("", mutation.number()), mutation.text(), mutation.commands());
+      int end = start + mutation.commands().map(List::size).orElse(0);
+      List<Alter.Command> left =
+          IntStream.range(start, end).boxed().flatMap(i -> leftToRestore(all, i)).toList();
+      note(
+          mutation.number(),
+          Map.of("", mutation.number()),
+          mutation.text(),
+          mutation.commands().map(any -> left));
+      start = end;
     }
     ofReplica.putAll(notes.ofReplica());
     ofReplica.forEach(
@@ -106,6 +122,29 @@ final class TableSnapshot implements Closeable {
                 entry.blockNumbers(),
                 entry.commands(),
                 entry.parsedCommands()));
+  }
+
+  /**
+   * Whether a command clears a column whose name a later one changes. The copies get it at once.
+   */
+  private static boolean clearsRenamed(List<Alter.Command> all, int index) {
+    return all.get(index) instanceof Alter.ClearElement clear
+        && RowRules.renamesCleared(all.subList(index + 1, all.size()), List.of(clear));
+  }
+
+  /** Of such a CLEAR, a restore only computes the columns again that read the cleared one. */
+  private Stream<Alter.Command> leftToRestore(List<Alter.Command> all, int index) {
+    if (!clearsRenamed(all, index)) {
+      return Stream.of(all.get(index));
+    }
+    return MutationChain.ofRows(all, index, index + 1, present.definition()).stream()
+        .map(
+            one ->
+                new Alter.MaterializeElement(
+                    Alter.Element.COLUMN,
+                    ((Alter.MaterializeElement) one).name(),
+                    false,
+                    TableMutations.partition(all.get(index))));
   }
 
   /** The commands that the definition has already followed are applied to copies instead. */
@@ -175,8 +214,13 @@ final class TableSnapshot implements Closeable {
     Map<PartName, Disk> files = new LinkedHashMap<>();
     for (Part part : parts) {
       refuseOvertaken(part);
+      List<Alter.Command> all = present.changes(part);
       List<Alter.Command> changes =
-          present.changes(part).stream().filter(SchemaHistory::keeps).toList();
+          MutationChain.ofColumns(
+              IntStream.range(0, all.size())
+                  .filter(i -> SchemaHistory.keeps(all.get(i)) || clearsRenamed(all, i))
+                  .mapToObj(all::get)
+                  .toList());
       String directory = changes.isEmpty() ? part.name().text() : rewrite(part, changes);
       files.put(part.name(), table.directory().within(directory));
     }
@@ -194,16 +238,6 @@ final class TableSnapshot implements Closeable {
 
   /** A restore runs mutations on the copy, which has followed the later ALTERs already. */
   private void refuseOvertaken(Part part) {
-    List<Alter.Command> changes = present.changes(part);
-    for (int i = 1; i < changes.size(); i++) {
-      if (RowRules.renamesCleared(List.of(changes.get(i)), changes.subList(0, i))) {
-        throw EngineException.of(
-            ErrorCode.INCONSISTENT_METADATA_FOR_BACKUP,
-            "can't back up table %s: %s has overtaken an unfinished CLEAR COLUMN; wait for system.mutations",
-            table.name().text(),
-            changes.get(i).text());
-      }
-    }
     List<Alter.Command> earlier = new ArrayList<>();
     for (MutationEntry mutation : ofReplica.values()) {
       if (!MutationList.awaits(mutation, part.name())) {

@@ -511,7 +511,12 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
     steps.add(first, () -> runPartsFirst(new Alter(alter.table(), first, settings), changed));
     steps.add(
         rest,
-        () -> run(following.apply(new Alter(alter.table(), rest, alter.settings())), changed));
+        () -> {
+          if (first.stream().anyMatch(Alter.RenameColumn.class::isInstance)) {
+            context.alters().check(this, rest); // the views have the new names now
+          }
+          run(following.apply(new Alter(alter.table(), rest, alter.settings())), changed);
+        });
     steps.run();
   }
 

@@ -1,5 +1,6 @@
 package io.coppice.engine.table;
 
+import io.coppice.engine.alter.Footprint;
 import io.coppice.engine.alter.RowRules;
 import io.coppice.expression.setting.CorrectedCalls;
 import io.coppice.language.expression.Expression;
@@ -62,18 +63,9 @@ public final class CheckedDefaults {
       return false;
     }
     Set<String> named = new HashSet<>();
-    Set<String> written = new HashSet<>();
-    for (Alter.Command command : commands) {
-      RowRules.collect(command, named);
-      if (command instanceof Alter.Update update) {
-        update.assignments().forEach(one -> written.add(one.column()));
-      } else if (command instanceof Alter.MaterializeElement one
-          && one.element() == Alter.Element.COLUMN) {
-        written.add(one.name());
-      }
-    }
+    commands.forEach(command -> RowRules.collect(command, named));
+    Set<String> written = Footprint.of(commands, table).writes();
     TableDependencies dependencies = TableDependencies.of(table);
-    dependencies.materializedFrom(written).forEach(column -> written.add(column.name()));
     named.addAll(written);
     Predicate<ColumnDefinition> computed =
         column -> column.defaultKind() == DefaultKind.ALIAS || written.contains(column.name());

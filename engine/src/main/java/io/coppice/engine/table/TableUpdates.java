@@ -147,8 +147,7 @@ public final class TableUpdates {
       return false;
     }
     TableDependencies dependencies = TableDependencies.of(table);
-    Set<String> changed = assigned(update);
-    dependencies.materializedFrom(changed).forEach(column -> changed.add(column.name()));
+    Set<String> changed = Footprint.of(List.of(update), table).writes();
     return table.ttl().stream()
         .filter(rule -> rule.kind() != TtlKind.MOVE && rule.kind() != TtlKind.RECOMPRESSION)
         .anyMatch(rule -> !Collections.disjoint(dependencies.ttlInputs(rule), changed));
