@@ -22,7 +22,8 @@ class RecordsTest {
 
   /** The header of a versioned format, or a durable write of a small file. */
   private static final Pattern WRITER =
-      Pattern.compile("\"(format version: |version:? |coppice ([a-z ]+:? )?)\\d|AtomicFile\\.write");
+      Pattern.compile(
+          "\"(format version: |version:? |coppice ([a-z ]+:? )?)\\d|AtomicFile\\.write");
 
   /** Files of ClickHouse's formats, resources in the jars, and a system table. */
   private static final String OTHER_NAMES =
