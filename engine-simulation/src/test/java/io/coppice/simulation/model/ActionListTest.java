@@ -174,8 +174,7 @@ class ActionListTest {
     Script script = Script.parse(TABLES);
     List<Statement> examples = new ArrayList<>();
     try (ModelRun run =
-        new ModelRun(
-            new Machines(script.world(), PlantedFault.NONE), false, Set.of(), new Report())) {
+        new ModelRun(new Machines(script.world(), PlantedFault.NONE), false, new Report())) {
       script.lines().forEach(run::run);
       examples.add(Parser.statement(script.lines().get(0).text()));
       Draws draws = new Draws(new SplittableRandom(0), run, 4);

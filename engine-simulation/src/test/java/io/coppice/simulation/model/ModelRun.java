@@ -8,7 +8,6 @@ import io.coppice.simulation.model.Action.Trait;
 import io.coppice.simulation.model.Model.Outcome;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -38,12 +37,6 @@ final class ModelRun implements AutoCloseable {
   /** The error of the last line. */
   Optional<EngineException> error = Optional.empty();
 
-  /** The known faults whose causes a line has met. */
-  final Set<KnownFault> met = EnumSet.noneOf(KnownFault.class);
-
-  /** A line that would meet the cause of one of these is left out. */
-  private final Set<KnownFault> avoided;
-
   private final Reads reads;
   private final Report report;
 
@@ -57,9 +50,6 @@ final class ModelRun implements AutoCloseable {
   private boolean atRest;
   private boolean crashing;
   private boolean ending;
-
-  /** How much of the history has no pending work. */
-  private int finishedCount;
 
   /** A transaction, which ends with the engine of its session. */
   static final class OpenTransaction {
@@ -78,9 +68,8 @@ final class ModelRun implements AutoCloseable {
 
   private record Crash(SimReplica machine, int operation) {}
 
-  ModelRun(Machines machines, boolean everyRoute, Set<KnownFault> avoided, Report report) {
+  ModelRun(Machines machines, boolean everyRoute, Report report) {
     this.machines = machines;
-    this.avoided = avoided;
     this.reads = new Reads(this, everyRoute);
     this.report = report;
   }
@@ -129,12 +118,6 @@ final class ModelRun implements AutoCloseable {
     if (machine.isEmpty() || !fitsItsSession(line)) {
       return;
     }
-    List<KnownFault> causes =
-        KnownFault.ALL.stream().filter(known -> known.isMetBy(this, line)).toList();
-    if (causes.stream().anyMatch(avoided::contains)) {
-      return;
-    }
-    met.addAll(causes);
     lines.add(line);
     machines.world.trace(line::toString);
     error = Optional.empty();
@@ -149,17 +132,9 @@ final class ModelRun implements AutoCloseable {
       throw new Finding(Finding.Kind.IMPOSSIBLE_SUCCESS, e.getMessage());
     }
     reads.check(line);
-    if (reads.isSettled()) {
-      finishedCount = history.size();
-      if (transactions.isEmpty()) {
-        pending.removeIf(action -> !action.name.equals("CREATE VIEW")); // its work never ends
-      }
+    if (reads.isSettled() && transactions.isEmpty()) {
+      pending.removeIf(action -> !action.name.equals("CREATE VIEW")); // its work never ends
     }
-  }
-
-  /** The lines since the machines last had no work. */
-  List<Line> pendingLines() {
-    return history.subList(finishedCount, history.size()).stream().map(Past::line).toList();
   }
 
   private boolean fitsItsSession(Line line) {

@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 
 /** What the scripts of a search have done. */
 final class Report {
@@ -18,9 +17,6 @@ final class Report {
 
   /** Why the model has given scripts up, and how often. */
   final Map<String, Integer> abandoned = new TreeMap<>();
-
-  /** The seeds that have failed for each known cause. */
-  final Map<String, Set<Long>> known = new TreeMap<>();
 
   /** How often each refusal has lasted, by its reason. */
   final Map<String, Integer> refusals = new TreeMap<>();
@@ -38,10 +34,6 @@ final class Report {
       pending.forEach(
           earlier -> overlaps.computeIfAbsent(earlier, any -> new LinkedHashSet<>()).add(action));
     }
-  }
-
-  void known(String cause, long seed) {
-    known.computeIfAbsent(cause, any -> new TreeSet<>()).add(seed);
   }
 
   /** The pairs of features of which no action of one has run while one of the other was pending. */
@@ -64,12 +56,11 @@ final class Report {
   }
 
   String summary() {
-    return "%s scripts; %s of %s ordered pairs of actions overlapped; known faults %s; abandoned %s"
+    return "%s scripts; %s of %s ordered pairs of actions overlapped; abandoned %s"
         .formatted(
             scripts,
             overlaps.values().stream().mapToInt(Set::size).sum(),
             Actions.ALL.size() * Actions.ALL.size(),
-            known,
             abandoned);
   }
 

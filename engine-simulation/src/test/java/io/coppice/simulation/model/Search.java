@@ -1,20 +1,15 @@
 package io.coppice.simulation.model;
 
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Consumer;
 
-/** Runs seeds and scripts, tells known faults from new ones, and shrinks the scripts of those. */
+/** Runs seeds and scripts, and shrinks those that fail. */
 final class Search {
   private final PlantedFault fault;
   final Report report = new Report();
 
-  /**
-   * A script that has run.
-   *
-   * @param met the known faults whose causes it has met
-   */
-  record Result(Script script, Optional<Finding> finding, Set<KnownFault> met) {
+  /** A script that has run. */
+  record Result(Script script, Optional<Finding> finding) {
     /** Which route a read takes depends on the reads before it, unless it takes all. */
     boolean needsEveryRoute() {
       return finding
@@ -35,56 +30,27 @@ final class Search {
 
   /** Runs a script that a failure has printed, with all routes of reading. */
   static void requirePasses(String script) {
-    Result result = new Search(PlantedFault.NONE).replay(Script.parse(script), true, Set.of());
+    Result result = new Search(PlantedFault.NONE).replay(Script.parse(script), true);
     if (result.finding().isPresent()) {
       throw new AssertionError(result.toString(), result.finding().get());
     }
   }
 
-  /** Draws and runs the script of a seed. Returns it if it fails for no known cause. */
+  /** Draws and runs the script of a seed. Returns it if it fails. */
   Optional<Result> explore(long seed) {
-    Result result = draw(seed);
-    report.scripts++;
-    if (result.finding().isEmpty()) {
-      return Optional.empty();
-    }
-    // A known fault is the cause only if the script passes without the lines that meet it.
-    for (KnownFault known : result.met()) {
-      if (replay(result.script(), result.needsEveryRoute(), Set.of(known)).finding().isEmpty()) {
-        report.known(known.name(), seed);
-        return Optional.empty();
-      }
-    }
-    if (result.met().isEmpty()) {
-      return Optional.of(result);
-    }
-    Result without = replay(result.script(), result.needsEveryRoute(), KnownFault.ALL);
-    if (without.finding().isEmpty()) {
-      report.known("several", seed);
-      return Optional.empty();
-    }
-    return Optional.of(without);
-  }
-
-  Result draw(long seed) {
     Generator generator = new Generator(seed);
-    // A known fault ends its script, and could hide a new one. So most scripts avoid the causes.
-    Set<KnownFault> avoided = seed % 3 == 0 ? Set.of() : KnownFault.ALL;
-    return run(generator.world, false, avoided, report, generator::play);
+    Result result = run(generator.world, false, report, generator::play);
+    report.scripts++;
+    return result.finding().map(any -> result);
   }
 
-  Result replay(Script script, boolean everyRoute, Set<KnownFault> avoided) {
-    return run(
-        script.world(), everyRoute, avoided, new Report(), run -> script.lines().forEach(run::run));
+  Result replay(Script script, boolean everyRoute) {
+    return run(script.world(), everyRoute, new Report(), run -> script.lines().forEach(run::run));
   }
 
   private Result run(
-      Script.World world,
-      boolean everyRoute,
-      Set<KnownFault> avoided,
-      Report counts,
-      Consumer<ModelRun> lines) {
-    ModelRun run = new ModelRun(new Machines(world, fault), everyRoute, avoided, counts);
+      Script.World world, boolean everyRoute, Report counts, Consumer<ModelRun> lines) {
+    ModelRun run = new ModelRun(new Machines(world, fault), everyRoute, counts);
     Optional<Finding> finding = Optional.empty();
     try (run) {
       lines.accept(run);
@@ -96,12 +62,11 @@ final class Search {
     } catch (AssertionError | RuntimeException e) {
       finding = Optional.of(new Finding(Finding.Kind.BROKEN_INVARIANT, e.toString(), e));
     }
-    return new Result(new Script(world, run.lines), finding, run.met);
+    return new Result(new Script(world, run.lines), finding);
   }
 
   /** Removes lines, rows and clauses while the script fails in the same way. */
-  Result shrink(Result failure, Set<KnownFault> avoided) {
-    return new Shrinker(failure, script -> replay(script, failure.needsEveryRoute(), avoided))
-        .shrink();
+  Result shrink(Result failure) {
+    return new Shrinker(failure, script -> replay(script, failure.needsEveryRoute())).shrink();
   }
 }

@@ -14,7 +14,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -64,7 +63,7 @@ class WriteModelTest {
   private static void requirePasses(Search search, long seed) {
     Optional<Result> failure = search.explore(seed);
     if (failure.isPresent()) {
-      Result shrunk = search.shrink(failure.get(), KnownFault.ALL);
+      Result shrunk = search.shrink(failure.get());
       throw new AssertionError(
           "-Dcoppice.seed=" + seed + " -Dcoppice.count=1: " + shrunk,
           shrunk.finding().orElseThrow());
@@ -75,10 +74,10 @@ class WriteModelTest {
   @ParameterizedTest
   @EnumSource(value = PlantedFault.class, names = "NONE", mode = EnumSource.Mode.EXCLUDE)
   void aPlantedFaultIsFound(PlantedFault fault) throws IOException {
-    Script script = script("planted-faults", fault);
+    Script script = script(fault);
     Search.requirePasses(script.toString());
     Search search = new Search(fault);
-    if (search.replay(script, true, Set.of()).finding().isEmpty()) {
+    if (search.replay(script, true).finding().isEmpty()) {
       Optional<Result> failure =
           LongStream.range(Seeds.FIXED, Seeds.FIXED + MAX_SEEDS_FOR_A_FAULT)
               .mapToObj(search::explore)
@@ -86,15 +85,12 @@ class WriteModelTest {
               .findFirst();
       assertThat(failure).as("a script that shows %s", fault).isPresent();
       System.out.println(
-          "Note: store this script for "
-              + fault
-              + ": "
-              + search.shrink(failure.get(), KnownFault.ALL));
+          "Note: store this script for " + fault + ": " + search.shrink(failure.get()));
     }
   }
 
-  private static Script script(String directory, Enum<?> fault) throws IOException {
-    String name = directory + "/" + fault.name().toLowerCase(Locale.ROOT) + ".txt";
+  private static Script script(PlantedFault fault) throws IOException {
+    String name = "planted-faults/" + fault.name().toLowerCase(Locale.ROOT) + ".txt";
     try (InputStream text = WriteModelTest.class.getResourceAsStream(name)) {
       assertThat(text).as(name).isNotNull();
       return Script.parse(new String(text.readAllBytes(), UTF_8));
