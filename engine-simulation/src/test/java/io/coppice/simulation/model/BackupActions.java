@@ -139,9 +139,13 @@ final class BackupActions {
             .distinct()
             .toList()
             .equals(List.of(line.text()));
+    // It may not show yet that another replica has just finished the statement.
+    ModelRun.Past last = client.run.history.get(client.run.history.size() - 1);
+    boolean stale =
+        last.outcome() == Model.Outcome.ACKNOWLEDGED && last.line().text().equals(line.text());
     client.observed =
         tables(line).stream()
-            .filter(table -> again)
+            .filter(table -> again && !stale)
             .filter(
                 table ->
                     !starts(client.machine, table, UnfinishedRestores.State.INTERRUPTED).isEmpty())
@@ -233,6 +237,9 @@ final class BackupActions {
           && table.begunRestores.stream()
               .anyMatch(one -> one.startsWith(place + ",") && !one.equals(scope))) {
         throw new Abandoned("a RESTORE of a partition resumes another one");
+      }
+      if (table.mayLack(Row::active)) {
+        table.changeIds(id -> true, InsertId.Use::uncertain);
       }
       return;
     }

@@ -285,7 +285,7 @@ final class Inserts {
       boolean mayHaveBlock,
       List<Map<String, Long>> rows) {
     InsertId.Use use;
-    if (known.isPresent() && isRetry(change, known.get(), insert, repeated)) {
+    if (known.isPresent() && isRetry(change, known.get(), insert, repeated, rows)) {
       use = known.get().confirmed();
     } else if (change.completes()) {
       store(change, rows);
@@ -312,7 +312,12 @@ final class Inserts {
   /**
    * @param repeated whether the table has other ids from an earlier attempt of the insert
    */
-  private static boolean isRetry(Change change, InsertId.Use use, String insert, boolean repeated) {
+  private static boolean isRetry(
+      Change change,
+      InsertId.Use use,
+      String insert,
+      boolean repeated,
+      List<Map<String, Long>> rows) {
     ModelTable table = change.table();
     if (use.writer() != 0) {
       // Equal inserts of one transaction all count. The manual leaves open what a token does there.
@@ -320,7 +325,11 @@ final class Inserts {
     }
     if (use.disturbed() && !use.insert().equals(insert)) {
       // The id of rows that have been deleted must not drop those of a different insert.
+      // Rows that a TTL has deleted would expire again.
       return (repeated
+              || rows.stream()
+                  .allMatch(
+                      row -> table.schema.isDue(table.schema.inserted(row), change.nowSeconds()))
               || table.rows().anyMatch(row -> row.active() && use.serials().contains(row.serial())))
           && change.either();
     }

@@ -148,7 +148,7 @@ final class Reads {
         return;
       }
     }
-    if (current && !refused) {
+    if (current && !refused && machines.detachedTables.isEmpty()) {
       machines.newReplicas.remove(machine);
     }
     if (!machines.newReplicas.contains(machine)) {
