@@ -24,6 +24,7 @@ import io.coppice.replicated.insert.DroppedIds;
 import io.coppice.replicated.probe.Probe;
 import io.coppice.replicated.queue.QueueEntry;
 import io.coppice.replicated.queue.VirtualParts;
+import io.coppice.replicated.replica.DetachRecord;
 import io.coppice.replicated.replica.PartRegistry;
 import io.coppice.replicated.replica.Peer;
 import io.coppice.replicated.replica.Replica;
@@ -48,6 +49,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -505,15 +507,20 @@ public final class Recovery {
    * What the new queue does not lead to was dropped, or made otherwise, while this one was away.
    */
   private void dropWhatIsGone(Optional<Peer> model) throws IOException {
+    List<PartName> detached = DetachRecord.ranges(tenure);
+    tenure.log().pull(); // the queue then has each of those DETACHes that was not missed
     VirtualParts awaited = awaited();
+    // A merged part can span the blocks of a detached one.
+    Predicate<PartName> isGone =
+        part ->
+            awaited.holding(part).isEmpty()
+                || (!tenure.queue().drops(part)
+                    && detached.stream().anyMatch(range -> VirtualParts.holds(range, part)));
     new Detaching(tenure)
-        .missed(
-            registry.registered().stream()
-                .filter(part -> active(part) && awaited.holding(part).isEmpty())
-                .toList());
+        .missed(registry.registered().stream().filter(this::active).filter(isGone).toList());
     List<PartName> gone = new ArrayList<>();
     for (PartName part : registry.registered()) {
-      if (awaited.holding(part).isEmpty() || (model.isPresent() && differs(model.get(), part))) {
+      if (isGone.test(part) || (model.isPresent() && differs(model.get(), part))) {
         detach(part, "clone");
         gone.add(part);
       }

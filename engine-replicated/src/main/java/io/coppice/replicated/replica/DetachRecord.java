@@ -116,13 +116,27 @@ public final class DetachRecord {
         .of(AttachedBlocks.NODE + "/" + origin + "/" + COPIES + tenure.replica().name());
   }
 
+  /** The ranges and parts that the recorded DETACHes have taken out of the table. */
+  public static List<PartName> ranges(Tenure tenure) {
+    return current(tenure).keySet().stream().map(AttachedBlocks::range).toList();
+  }
+
+  /** Leaves out the records from before a FORGET PARTITION, whose block numbers are used again. */
+  private static Map<String, Znode> current(Tenure tenure) {
+    Map<String, Znode> records = new LinkedHashMap<>(origins(tenure, any -> true));
+    records
+        .keySet()
+        .removeIf(one -> !one.equals(AttachedBlocks.origin(tenure, AttachedBlocks.range(one))));
+    return records;
+  }
+
   /**
    * Finds the parts of a clone that a missed DETACH has taken, and whose rows no other replica has
    * detached. Returns them by the range of that DETACH.
    */
   public static Map<PartName, List<PartName>> onlyCopies(Tenure tenure, List<PartName> parts) {
     Map<PartName, List<PartName>> byRange = new LinkedHashMap<>();
-    origins(tenure, range -> parts.stream().anyMatch(part -> VirtualParts.holds(range, part)))
+    current(tenure)
         .forEach(
             (origin, node) -> {
               List<PartName> recorded = parts(node);
