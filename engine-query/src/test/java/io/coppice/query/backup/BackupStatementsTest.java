@@ -343,8 +343,8 @@ class BackupStatementsTest {
     sql("ALTER TABLE c RENAME COLUMN x TO z, RENAME COLUMN y TO x SETTINGS alter_sync = 0");
     sql("BACKUP TABLE c TO File('b')");
     sql("RESTORE TABLE c AS u FROM File('b')");
-    assertThat(sql("SELECT z, x, m FROM u ORDER BY k FORMAT CSV").lines())
-        .containsExactly("0,11,1", "20,21,21");
+    assertThat(sql("SELECT z, x, m FROM u ORDER BY k").lines())
+        .containsExactly("0\t11\t1", "20\t21\t21");
   }
 
   private void chain() throws IOException {
