@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Copies the parts of a FREEZE to {@code detached/} and attaches them, as backup tools do. */
@@ -163,6 +164,35 @@ class FrozenPartsTest {
           .hasMessageContaining("frozen in a table with another");
       assertThat(numbers("SELECT k FROM u")).isEmpty();
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '"',
+      textBlock =
+          """
+          ORDER BY toHour(d) | d DateTime('Asia/Tokyo'), x Int32 | ORDER BY toHour(d) | false
+          ORDER BY x PARTITION BY toDate(d) | d DateTime('Asia/Tokyo'), x Int32 | ORDER BY x PARTITION BY toDate(d) | false
+          ORDER BY toHour(d) | d DateTime('UTC'), x Int32 | ORDER BY toHour(d) | true
+          ORDER BY d | d DateTime('Asia/Tokyo'), x Int32 | ORDER BY d | true
+          ORDER BY d | d DateTime, x Int32, z Int32 DEFAULT -x | PRIMARY KEY d ORDER BY (d, z) | false
+          ORDER BY d | d DateTime, x Int32, z Int32 DEFAULT 7 | PRIMARY KEY d ORDER BY (d, z) | true
+          """)
+  void needsTheSameValuesOfItsKeys(String keys, String columns, String otherKeys, boolean fits)
+      throws IOException {
+    run(
+        "CREATE TABLE t (d DateTime, x Int32) ENGINE = MergeTree " + keys,
+        "CREATE TABLE u (" + columns + ") ENGINE = MergeTree " + otherKeys,
+        "INSERT INTO t VALUES ('2020-01-01 20:00:00', 1), ('2020-01-01 20:00:00', 2)",
+        FREEZE);
+    if (fits) {
+      attachTo("u");
+    } else {
+      assertThatThrownBy(() -> attachTo("u"))
+          .hasMessageContaining("frozen in a table with another");
+    }
+    assertThat(numbers("SELECT x FROM u")).hasSize(fits ? 2 : 0);
   }
 
   @Test

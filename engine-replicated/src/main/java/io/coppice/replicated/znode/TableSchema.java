@@ -7,6 +7,7 @@ import io.coppice.language.parse.Parser;
 import io.coppice.language.setting.ReplicaKeys;
 import io.coppice.language.statement.Column;
 import io.coppice.language.statement.CreateTable;
+import io.coppice.language.type.DataType;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableSettings;
 import io.coppice.replicated.znode.MetadataText.Line;
@@ -100,6 +101,14 @@ public record TableSchema(String metadata, String columns) {
         .findFirst()
         .or(() -> Optional.of(Line.SORTING_KEY).filter(line -> !source.isSortedBy(local.key(line))))
         .map(Line::label);
+  }
+
+  /** The type of a column; empty if there is no such column. */
+  public Optional<DataType> type(String column) {
+    return ColumnsText.read(columns).stream()
+        .filter(one -> one.name().equals(column))
+        .findFirst()
+        .flatMap(Column::type);
   }
 
   /** A key may be shorter than this table's, or go on with columns that this table lacks. */

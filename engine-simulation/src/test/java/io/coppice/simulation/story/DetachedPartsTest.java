@@ -226,6 +226,8 @@ class DetachedPartsTest extends TwoReplicas {
           primary key       | ) %s ORDER BY x | ) %s ORDER BY v
           sorting key       | ) %s ORDER BY x | ) %s PRIMARY KEY x ORDER BY (x, v)
           partition key     | ) %s PARTITION BY x ORDER BY x | ) %s PARTITION BY v ORDER BY x
+          sorting key       | ) %s ORDER BY x | , z Int32 DEFAULT -v) %s PRIMARY KEY x ORDER BY (x, z)
+          time zone         | , d DateTime('UTC') MATERIALIZED 0) %s ORDER BY toHour(d) | , d DateTime('Asia/Tokyo') MATERIALIZED 0) %s ORDER BY toHour(d)
           index granularity | ) %s ORDER BY x SETTINGS index_granularity_bytes = 0, index_granularity = 30 | ) %s ORDER BY x
           index i           | , INDEX i x TYPE minmax) %s ORDER BY x | , INDEX i v TYPE minmax) %s ORDER BY x
           projection p      | , PROJECTION p (SELECT * ORDER BY x)) %s ORDER BY x | , PROJECTION p (SELECT * ORDER BY v)) %s ORDER BY x

@@ -171,9 +171,14 @@ public final class Recomputation {
               .equals(now.expression().map(Spelling.COMPARED::text))
           || alias(old) != alias(now);
     }
-    List<String> from = zones(old.type());
-    List<String> to = zones(now.type());
-    return !ArrowMapping.equalInUtc(old.type(), now.type())
+    return inOtherZones(old.type(), now.type());
+  }
+
+  /** Whether both types have times, and their zones differ. */
+  public static boolean inOtherZones(DataType old, DataType now) {
+    List<String> from = zones(old);
+    List<String> to = zones(now);
+    return !ArrowMapping.equalInUtc(old, now)
         && !from.equals(to)
         && !from.isEmpty()
         && !to.isEmpty();

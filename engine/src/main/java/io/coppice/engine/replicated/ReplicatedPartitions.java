@@ -20,6 +20,7 @@ import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.statement.PartitionId;
+import io.coppice.language.type.DataType;
 import io.coppice.parts.format.ChecksumsFile;
 import io.coppice.parts.format.MetadataVersionFile;
 import io.coppice.parts.name.PartName;
@@ -170,7 +171,12 @@ public final class ReplicatedPartitions {
   private void requireReadable(TableSchema source, String path) {
     Optional<String> different;
     try {
-      different = replica.schema().layoutDifference(source).or(() -> clash(source));
+      different =
+          replica
+              .schema()
+              .layoutDifference(source)
+              .or(() -> PartIntake.otherKeyValues(table, column -> typeIn(source, column)))
+              .or(() -> clash(source));
     } catch (EngineException e) {
       throw e.within(
           "can't compare the table with %s; %s = 1 fetches without that"
@@ -184,6 +190,20 @@ public final class ReplicatedPartitions {
           different.get(),
           ChangeKeys.COPPICE_ALLOW_ROW_LOSS);
     }
+  }
+
+  /**
+   * A time without a zone is in that of its server, which is taken to be the column's zone here.
+   */
+  private Optional<DataType> typeIn(TableSchema source, String column) {
+    return source
+        .type(column)
+        .map(
+            type ->
+                type.contains(
+                        time -> (time.isDateTime() || time.isDateTime64()) && time.zone().isEmpty())
+                    ? table.definition().column(column).orElseThrow().type()
+                    : type);
   }
 
   /** Reads the whole definition of the source only if it matters: it may be unsupported here. */

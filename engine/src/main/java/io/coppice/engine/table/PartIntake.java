@@ -9,8 +9,10 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Replication;
 import io.coppice.engine.alter.EnumChanges;
+import io.coppice.engine.alter.Recomputation;
 import io.coppice.engine.disks.TableDisks;
 import io.coppice.engine.store.ReplicaSchema;
+import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.setting.QueryKeys;
@@ -57,6 +59,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -417,7 +420,8 @@ public final class PartIntake {
                 ? "primary key"
                 : PartitionCommands.texts(definition.partitionKey())
                         .equals(PartitionCommands.texts(source.partitionKey()))
-                    ? ""
+                    ? otherKeyValues(table, name -> source.column(name).map(ColumnDefinition::type))
+                        .orElse("")
                     : "partition key";
     if (!different.isEmpty()) {
       throw EngineException.of(
@@ -426,6 +430,43 @@ public final class PartIntake {
           different,
           ChangeKeys.COPPICE_ALLOW_ROW_LOSS);
     }
+  }
+
+  /**
+   * Tells why keys with an equal text would have other values here than in a part's source.
+   *
+   * @param source gives the type of a column there
+   */
+  public static Optional<String> otherKeyValues(
+      TableState table, Function<String, Optional<DataType>> source) {
+    TableDefinition own = table.definition();
+    TableDependencies dependencies = TableDependencies.of(own);
+    Set<String> arguments =
+        dependencies.named(
+            Stream.concat(own.sortingKey().stream(), own.partitionKey().stream())
+                .filter(element -> !(element.bare() instanceof Expression.Identifier))
+                .toList());
+    Set<String> keys = dependencies.keyColumns();
+    for (ColumnDefinition column : own.storedColumns()) {
+      String name = column.name();
+      if (arguments.contains(name)
+          && source
+              .apply(name)
+              .filter(type -> Recomputation.inOtherZones(type, column.type()))
+              .isPresent()) {
+        return Optional.of("time zone of the key column " + name);
+      }
+      // Only a constant leaves the rows of a part in order.
+      if (keys.contains(name)
+          && column
+              .expression()
+              .filter(value -> !UnstoredColumns.isFixed(DefaultKind.DEFAULT, value))
+              .isPresent()
+          && source.apply(name).isEmpty()) {
+        return Optional.of("sorting key");
+      }
+    }
+    return Optional.empty();
   }
 
   private static List<String> sorting(TableDefinition table) {
