@@ -268,7 +268,7 @@ ALTER TABLE t DELETE WHERE k = (SELECT toInt8(1) WHERE 0) SETTINGS mutations_syn
 SELECT k, v FROM t ORDER BY k;
 ALTER TABLE t DELETE WHERE k = (SELECT k FROM t);
 ALTER TABLE t DELETE WHERE k IN (SELECT k FROM u);
-ALTER TABLE t DELETE WHERE s IN (SELECT repeat(toString(number), 1000) FROM numbers(2000));
+ALTER TABLE t DELETE WHERE s = (SELECT arrayStringConcat(groupArray(repeat('x', 1000))) FROM numbers(5000));
 SELECT count() FROM system.mutations;
 -- expect:
 -- 2	6
@@ -278,6 +278,34 @@ SELECT count() FROM system.mutations;
 -- error 60
 -- error 191
 -- 4
+
+-- case mutation_subquery_types: a set keeps members of every type, also when it is packed
+CREATE TABLE t (k UInt8, found UInt32, c0 UInt8, c1 Int64, c2 Nullable(Int32), c3 UInt256, c4 Float32, c5 Decimal(20, 3), c6 Bool, c7 LowCardinality(Nullable(String)), c8 FixedString(3), c9 Enum8('0' = 5, '1' = 6, '2' = 7, '3' = 8, '4' = 9, '5' = 10), c10 Date, c11 Date32, c12 DateTime, c13 DateTime64(3, 'Asia/Tokyo'), c14 IPv6, c15 Array(Nullable(UInt8)), c16 Map(String, UInt8), c17 Tuple(a LowCardinality(String), b Nullable(Int8))) ENGINE = MergeTree ORDER BY k;
+INSERT INTO t SELECT number, 0, number, -number, nullIf(number, 1), number, number / 10, number / 8, number > 3, nullIf(toString(number), '2'), toString(number), toString(number), number, number, number * 86400, number, concat('::', toString(number)), [number, NULL], map('k', number), (toString(number), nullIf(number, 1)) FROM numbers(6);
+ALTER TABLE t UPDATE found = ifNull(c0 IN (SELECT c0 FROM t WHERE k < 4), 0) + ifNull(c1 IN (SELECT c1 FROM t WHERE k < 4), 0) + ifNull(c2 IN (SELECT c2 FROM t WHERE k < 4), 0) + ifNull(c3 IN (SELECT c3 FROM t WHERE k < 4), 0) + ifNull(c4 IN (SELECT c4 FROM t WHERE k < 4), 0) + ifNull(c5 IN (SELECT c5 FROM t WHERE k < 4), 0) + ifNull(c6 IN (SELECT c6 FROM t WHERE k < 4), 0) + ifNull(c7 IN (SELECT c7 FROM t WHERE k < 4), 0) + ifNull(c8 IN (SELECT c8 FROM t WHERE k < 4), 0) + ifNull(c9 IN (SELECT c9 FROM t WHERE k < 4), 0) + ifNull(c10 IN (SELECT c10 FROM t WHERE k < 4), 0) + ifNull(c11 IN (SELECT c11 FROM t WHERE k < 4), 0) + ifNull(c12 IN (SELECT c12 FROM t WHERE k < 4), 0) + ifNull(c13 IN (SELECT c13 FROM t WHERE k < 4), 0) + ifNull(c14 IN (SELECT c14 FROM t WHERE k < 4), 0) + ifNull(c15 IN (SELECT c15 FROM t WHERE k < 4), 0) + ifNull(c16 IN (SELECT c16 FROM t WHERE k < 4), 0) + ifNull(c17 IN (SELECT c17 FROM t WHERE k < 4), 0) WHERE 1;
+SELECT groupArray(found) FROM t;
+ALTER TABLE t UPDATE found = (c0 IN (SELECT -c1 FROM t WHERE k < 5)) + 2 * (c9 IN (SELECT toString(k) FROM t WHERE k > 1)) + 4 * arrayExists(x -> x IN (SELECT k * 2 FROM t), [k]) WHERE 1;
+SELECT groupArray(found) FROM t;
+ALTER TABLE t UPDATE found = c2 IN (SELECT c2 FROM t WHERE k != 5) WHERE 1 SETTINGS transform_null_in = 1;
+SELECT groupArray(found) FROM t;
+SET session_timezone = 'Asia/Tokyo';
+SELECT count() FROM t WHERE c12 IN (SELECT concat('1970-01-0', toString(k + 1), ' 09:00:00') FROM t WHERE k < 2);
+DELETE FROM t WHERE c12 IN (SELECT concat('1970-01-0', toString(k + 1), ' 09:00:00') FROM t WHERE k < 2);
+SELECT count() FROM t;
+SET standard_sql = 1;
+DELETE FROM t WHERE k NOT IN (SELECT nullIf(k, 3) FROM t);
+UPDATE t SET found = 7 WHERE (k, c0) IN (SELECT k, c0 FROM t WHERE k > 2);
+DELETE FROM t WHERE k NOT IN (SELECT k FROM t WHERE k < 5);
+SELECT k, found FROM t ORDER BY k;
+-- expect:
+-- [18,16,17,18,0,0]
+-- [5,1,7,3,7,2]
+-- [1,1,1,1,1,0]
+-- 2
+-- 4
+-- 2	1
+-- 3	7
+-- 4	7
 
 -- case mutation_subquery_values: the hour that comes twice, floats and arrays keep their values
 CREATE TABLE t (k Int8, at DateTime('Europe/Berlin'), f Float32, a Array(String), v Int8) ENGINE = MergeTree ORDER BY k SETTINGS enable_block_number_column = 1, enable_block_offset_column = 1;

@@ -5,6 +5,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.FilteredReads;
 import io.coppice.language.parse.Parser;
+import io.coppice.language.parse.StoredSets;
 import io.coppice.language.parse.TableReferences;
 import io.coppice.language.setting.ServerKeys;
 import io.coppice.language.statement.Alter;
@@ -456,7 +457,7 @@ final class RestorePlan {
     } catch (EngineException e) {
       throw e.within(
           "can't apply the pending mutation %s; coppice_skip_mutations = 1 restores the rows without it"
-              .formatted(mutation.commands()));
+              .formatted(StoredSets.commands(mutation.commands())));
     }
   }
 }

@@ -26,6 +26,9 @@ public enum Threshold {
   /** A set of this size becomes a list of constants, however small the table is. */
   SET_SHORT_LIST_MEMBERS(256, 0, 8),
 
+  /** A mutation packs a set that would make its constants longer. Replicas have a lower limit. */
+  MUTATION_SET_BYTES(4 << 20, 0, 8),
+
   /** A set of integers with more slots is fuller, and its slots are read ahead. */
   SET_CACHED_SLOTS(1 << 16, 8, 64),
 

@@ -21,11 +21,13 @@ import io.coppice.expression.vector.Kernel;
 import io.coppice.expression.vector.ScratchArrays;
 import io.coppice.expression.vector.ValueSizes;
 import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Literal;
 import io.coppice.language.expression.QueryBody;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
+import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -61,7 +63,7 @@ public final class ValueSet implements QueryBody {
   /** The members, kept to convert them to other types and to find their ranges. */
   private final List<Values> chunks = new ArrayList<>();
 
-  private final Map<DataType, KeyLookup> converted = new HashMap<>();
+  private final Map<Conversion, KeyLookup> converted = new HashMap<>();
   private final Map<Integer, List<SetRanges.Range>> ranges = new HashMap<>();
   private long size;
   private long heldBytes;
@@ -78,6 +80,9 @@ public final class ValueSet implements QueryBody {
 
   /** Null for a set that stays in memory. */
   private Overflow overflow;
+
+  /** Statements with other settings may share a {@link PackedSet}. */
+  private record Conversion(DataType to, ZoneId zone, Map<String, Literal> settings) {}
 
   /** Where a set keeps what does not fit in memory. */
   public interface Overflow {
@@ -162,7 +167,16 @@ public final class ValueSet implements QueryBody {
     return expression.bare() instanceof Expression.Subquery subquery
             && subquery.body() instanceof ValueSet set
         ? Optional.of(set)
-        : Optional.empty();
+        : PackedSet.named(expression);
+  }
+
+  DataType memberType() {
+    return type;
+  }
+
+  /** The members in memory. */
+  synchronized List<Values> chunks() {
+    return List.copyOf(chunks);
   }
 
   /** This set as the right side of {@code IN}. */
@@ -458,7 +472,9 @@ public final class ValueSet implements QueryBody {
 
   /** The members as values of another type. */
   private synchronized KeyLookup convertedTo(DataType side, Call call) {
-    KeyLookup known = converted.get(side);
+    Conversion conversion =
+        new Conversion(side, call.surroundings().zone(), call.surroundings().settings());
+    KeyLookup known = converted.get(conversion);
     if (known != null) {
       return known;
     }
@@ -473,7 +489,7 @@ public final class ValueSet implements QueryBody {
           grown(lookup.heapBytes() - before);
         });
     finish(lookup);
-    converted.put(side, lookup);
+    converted.put(conversion, lookup);
     return lookup;
   }
 

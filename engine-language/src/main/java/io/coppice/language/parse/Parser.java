@@ -89,13 +89,18 @@ public final class Parser {
     return new CallRewriter(replacement).statement(statement);
   }
 
-  /** The commands of an ALTER TABLE, as a mutation stores them: without the table. */
+  /**
+   * The commands of an ALTER TABLE, as a mutation stores them: without the table, and with their
+   * {@link StoredSets}.
+   */
   @Internal
   public static List<Alter.Command> alterCommands(String text) {
-    return parse(
-        text,
-        ClickHouseParser::singleAlterCommands,
-        (tree, builder) -> new StatementBuilder(builder).commands(tree.alterItem()));
+    return StoredSets.withMembers(
+        parse(
+            StoredSets.commands(text),
+            ClickHouseParser::singleAlterCommands,
+            (tree, builder) -> new StatementBuilder(builder).commands(tree.alterItem())),
+        text);
   }
 
   /** The settings of a list such as {@code a = 1, b = 'x'}. */

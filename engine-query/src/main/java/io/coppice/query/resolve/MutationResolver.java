@@ -1,5 +1,6 @@
 package io.coppice.query.resolve;
 
+import io.coppice.base.check.Threshold;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Table;
@@ -14,6 +15,7 @@ import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Subquery;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.parse.StoredSets;
 import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.CreateTable;
@@ -21,6 +23,7 @@ import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Select;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.type.DataType;
+import io.coppice.parts.expression.PackedSet;
 import io.coppice.parts.expression.ValueSet;
 import io.coppice.parts.expression.Values;
 import io.coppice.query.analyze.NameResolver;
@@ -48,8 +51,9 @@ import java.util.Set;
 
 /**
  * Resolves the expressions of a mutation as a SELECT on its table would, by {@link NameResolver}.
- * Its subqueries run once, and their results become constants. The stored mutation then means the
- * same for every part, on every replica and after a restart. Used for one statement.
+ * Its subqueries run once, and their results become constants, or a {@link PackedSet} if they are
+ * large. The stored mutation then means the same for every part, on every replica and after a
+ * restart. Used for one statement.
  */
 public final class MutationResolver {
 
@@ -59,10 +63,16 @@ public final class MutationResolver {
   /** A znode holds less than 1 MiB. */
   private static final int MAX_REPLICATED_BYTES = 512 << 10;
 
+  /** The file of a mutation has at most 64 MiB. */
+  private static final int MAX_PACKED_BYTES = 56 << 20;
+
+  private static final int MAX_SET_HEAP_BYTES = 512 << 20;
+
   private final Context context;
   private final TableName table;
   private final QueryPlanner planner;
   private long bytes;
+  private long packedBytes;
   private boolean hasSubqueries;
   private boolean lastSetHadNull;
 
@@ -197,13 +207,14 @@ public final class MutationResolver {
         : whole;
   }
 
-  /** The distinct rows without NULL, which is a member of no set. */
+  /** The distinct rows without NULL, which is a member of no set: a list, or else a packed set. */
   private Expression set(Query.Body body, SetSubject subject) {
     hasSubqueries = true;
     lastSetHadNull = false;
     List<Expression> members = new ArrayList<>();
+    long listBytes = 0;
+    boolean packs = false;
     try (Rows rows = planner.plan(body)) {
-      // The limit on the mutation's text bounds its memory.
       ValueSet distinct =
           new ValueSet(
               "set", rows.columns().stream().map(OutputColumn::type).toList(), moreBytes -> {});
@@ -212,29 +223,73 @@ public final class MutationResolver {
         List<Values> values = SetOperand.valuesOf(rows.columns(), batch.columns(), batch.rows());
         lastSetHadNull |= values.stream().anyMatch(one -> NullMembers.occurIn(one, batch.rows()));
         int[] fresh = distinct.addValues(values, batch.rows());
-        QueryConstants.members(rows.columns(), values, fresh, subject)
-            .map(this::counted)
-            .forEach(members::add);
-        SizeLimit.SET.check(context.settings(), members.size(), bytes);
+        if (!packs) {
+          for (Expression member :
+              QueryConstants.members(rows.columns(), values, fresh, subject).toList()) {
+            members.add(member);
+            listBytes += size(member);
+          }
+          packs =
+              !members.isEmpty()
+                  && (Threshold.MUTATION_SET_BYTES.isExceededBy(bytes + listBytes)
+                      || !fits(bytes + listBytes))
+                  && hasParts();
+        }
+        if (packs ? distinct.heapBytes() > MAX_SET_HEAP_BYTES : !fits(bytes + listBytes)) {
+          throw tooLarge(packs ? MAX_SET_HEAP_BYTES : MAX_BYTES);
+        }
+        SizeLimit.SET.check(
+            context.settings(),
+            packs ? distinct.size() : members.size(),
+            packs ? distinct.heapBytes() : bytes + listBytes);
+      }
+      if (packs) {
+        return packed(distinct);
       }
     } catch (IOException e) {
       throw new EngineException(
           ErrorCode.CANNOT_READ_FROM_FILE_DESCRIPTOR, "a subquery can't be read: " + e, e);
     }
+    bytes += listBytes;
     return new FunctionCall("tuple", List.of(), List.copyOf(members), false);
   }
 
+  private Expression packed(ValueSet members) throws IOException {
+    Expression set = PackedSet.of(members);
+    packedBytes += StoredSets.members(set).orElseThrow().text().length();
+    if (packedBytes > MAX_PACKED_BYTES) {
+      throw tooLarge(MAX_PACKED_BYTES);
+    }
+    return set;
+  }
+
   private Expression counted(Expression constant) {
-    bytes += constant.text().getBytes(StandardCharsets.UTF_8).length + ", ".length();
-    if (bytes > MAX_REPLICATED_BYTES && (bytes > MAX_BYTES || replicated())) {
-      throw EngineException.of(
-          ErrorCode.SET_SIZE_LIMIT_EXCEEDED,
-          "table %s: the results of subqueries are stored in the mutation, and take more than %d"
-              + " bytes; change fewer rows at a time",
-          table.text(),
-          replicated() ? MAX_REPLICATED_BYTES : MAX_BYTES);
+    bytes += size(constant);
+    if (!fits(bytes)) {
+      throw tooLarge(replicated() ? MAX_REPLICATED_BYTES : MAX_BYTES);
     }
     return constant;
+  }
+
+  private static int size(Expression constant) {
+    return constant.text().getBytes(StandardCharsets.UTF_8).length + ", ".length();
+  }
+
+  private boolean fits(long textBytes) {
+    return textBytes <= MAX_REPLICATED_BYTES || (textBytes <= MAX_BYTES && !replicated());
+  }
+
+  private boolean hasParts() {
+    return Tables.holder(context.table(table).storage()) instanceof AbstractMergeTreeStorage;
+  }
+
+  private EngineException tooLarge(int limit) {
+    return EngineException.of(
+        ErrorCode.SET_SIZE_LIMIT_EXCEEDED,
+        "table %s: the results of subqueries are stored in the mutation, and take more than %d"
+            + " bytes; change fewer rows at a time",
+        table.text(),
+        limit);
   }
 
   private boolean replicated() {

@@ -5,6 +5,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Parser;
+import io.coppice.language.parse.StoredSets;
 import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.rewrite.StatementRewriter;
 import io.coppice.language.statement.Alter;
@@ -19,8 +20,8 @@ import java.util.stream.Collectors;
 
 /**
  * Finds the results of subqueries in a mutation's command. {@code MutationResolver} stores them as
- * constant calls of {@code CAST} and {@code tuple}. Such a call counts also if a user wrote it.
- * Stateless.
+ * constant calls of {@code CAST} and {@code tuple}, or as {@link StoredSets}. Such a call counts
+ * also if a user wrote it. Stateless.
  */
 final class SubqueryResults {
   private static final String HIDDEN = "[HIDDEN]";
@@ -33,7 +34,7 @@ final class SubqueryResults {
 
   /** The command without them. It keeps its kind and columns, by which KILL checks privileges. */
   static String masked(String command) {
-    if (!command.contains("CAST(") && !command.contains("tuple(")) {
+    if (!command.contains("CAST(") && !command.contains("tuple(") && !StoredSets.mayBeIn(command)) {
       return command;
     }
     try {
@@ -54,7 +55,8 @@ final class SubqueryResults {
 
   private static Expression masked(Expression.FunctionCall call) {
     return (call.name().equals("CAST") && !isPlainCast(call)
-                || call.name().equals("tuple") && !call.operator())
+                || call.name().equals("tuple") && !call.operator()
+                || StoredSets.digest(call).isPresent())
             && !call.arguments().isEmpty()
             && ExpressionRewriter.freeNames(call).isEmpty()
         ? new Literal.StringLiteral(HIDDEN)

@@ -615,6 +615,16 @@ class RightsInTransactionsTest {
   }
 
   @Test
+  void aMutationHidesTheDigestOfALargeSet() {
+    db.admin("CREATE TABLE d.p (k String) ORDER BY k; INSERT INTO d.p VALUES ('a')");
+    db.admin("GRANT SELECT ON system.mutations TO ann; GRANT SELECT ON d.p TO ann");
+    db.admin("DELETE FROM d.p WHERE k IN (SELECT repeat('x', 900000 + number) FROM numbers(5))");
+    String commands = "SELECT command FROM system.mutations";
+    assertThat(db.admin(commands)).contains("__set1");
+    assertThat(db.ann(commands)).contains("[HIDDEN]").doesNotContain("__set1");
+  }
+
+  @Test
   void aMutationHidesTheResultsOfItsSubqueries() {
     db.admin("CREATE TABLE d.p (k UInt32, v UInt8) ORDER BY k; INSERT INTO d.p VALUES (3, 0)");
     db.admin("GRANT SELECT ON system.mutations TO ann, bob; GRANT SELECT ON d.p TO ann, bob");

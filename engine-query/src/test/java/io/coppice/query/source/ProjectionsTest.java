@@ -69,9 +69,8 @@ class ProjectionsTest {
       String hashes =
           "SELECT name, hash_of_all_files FROM system.projection_parts WHERE active ORDER BY name";
       assertThat(b.tsv(hashes)).hasLineCount(3).isEqualTo(a.tsv(hashes));
-      a.refuses(
-          ErrorCode.SET_SIZE_LIMIT_EXCEEDED,
-          "ALTER TABLE t DELETE WHERE toString(k) IN (SELECT repeat(toString(number), 1000) FROM numbers(300))");
+      a.run("ALTER TABLE t DELETE WHERE k IN (SELECT number + 7 FROM numbers(100000))");
+      assertThat(b.tsv("SELECT max(k) FROM t")).isEqualTo("6");
     }
   }
 

@@ -163,7 +163,8 @@ public final class Cleanup {
 
   private boolean hasSurplusMutations() {
     long kept = replica.settings().number(ReplicaSettings.KEPT_MUTATIONS);
-    return kept > 0 && tenure.log().mutations().entries().size() > kept;
+    return (kept > 0 && tenure.log().mutations().entries().size() > kept)
+        || tenure.log().sets().mayExist();
   }
 
   /** False if more can go soon, because an active replica is behind. */
@@ -176,6 +177,9 @@ public final class Cleanup {
     }
     boolean trimmed = trimLog(entries, peers, replicasVersion);
     trimMutations(peers);
+    if (tenure.log().sets().mayExist()) {
+      tenure.log().sets().trim(peers);
+    }
     String mutation =
         hasSurplusMutations()
             ? tenure.log().mutations().entries().descendingKeySet().stream().findFirst().orElse("")

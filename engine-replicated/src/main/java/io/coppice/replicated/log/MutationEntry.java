@@ -4,6 +4,7 @@ import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.parse.Parser;
+import io.coppice.language.parse.StoredSets;
 import io.coppice.language.statement.Alter;
 import io.coppice.replicated.znode.ZnodeText;
 import java.util.Collections;
@@ -54,6 +55,10 @@ public record MutationEntry(
         seconds, source, numbers, commands, in.skip("alter version: ") ? in.version() : -1);
   }
 
+  public MutationEntry withCommands(String text) {
+    return new MutationEntry(createTimeSeconds, sourceReplica, blockNumbers, text, alterVersion);
+  }
+
   /** The oldest form that says it. */
   public String text() {
     StringBuilder out = new StringBuilder("format version: 1\ncreate time: ");
@@ -82,7 +87,7 @@ public record MutationEntry(
    */
   public static String commandsText(List<Alter.Command> commands, int pinned) {
     if (pinned > ZnodeText.CLASSIC_VERSION) {
-      return commands.stream().map(c -> "(" + c.text() + ")").collect(Collectors.joining(", "));
+      return StoredSets.text(commands);
     }
     for (Alter.Command command : commands) {
       boolean known =
@@ -91,7 +96,7 @@ public record MutationEntry(
                   && update.partition().isEmpty()
                   && update.assignments().stream()
                       .noneMatch(a -> a.column().equals("_row_exists")));
-      if (!known) {
+      if (!known || StoredSets.hasMembers(StoredSets.text(List.of(command)))) {
         throw tooNew(command.text());
       }
     }

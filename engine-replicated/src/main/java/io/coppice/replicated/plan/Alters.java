@@ -367,6 +367,10 @@ public final class Alters {
                   new Action.AlterMetadata(
                       alterVersion, !mutation.isEmpty(), after.columns(), after.metadata()))));
     }
+    List<Command> rows = plan.following().map(Following::commands).orElse(List.of());
+    // Large sets take long to store, so that comes before anything is locked.
+    String mutationText = stored(tenure, mutation, mutationsVersion);
+    String rowsText = stored(tenure, rows, mutationsVersion);
     Optional<Tenure.Work> lastCheck = plan.lastCheck();
     Optional<Op> opening = lastCheck.map(any -> tenure.conversions().close());
     try (BlockLocks locks = new BlockLocks(tenure)) {
@@ -381,10 +385,9 @@ public final class Alters {
       }
       int firstOfMutation = ops.size();
       Predicate<String> reach = reach(tenure, change, classic);
-      List<Command> rows = plan.following().map(Following::commands).orElse(List.of());
       List<Op> entries = new ArrayList<>();
-      if (!addMutation(tenure, locks, mutation, reach, alterVersion, entries)
-          || !addMutation(tenure, locks, rows, reach, -1, entries)) {
+      if (!addMutation(tenure, locks, mutationText, reach, alterVersion, entries)
+          || !addMutation(tenure, locks, rowsText, reach, -1, entries)) {
         return Optional.empty();
       }
       // Numbers that do not fit into the request are given back after it, as servers do with all.
@@ -487,10 +490,22 @@ public final class Alters {
                 peer -> peer.server() && peer.mutationPointer().compareTo(earlier.lastKey()) < 0);
   }
 
+  /** The text of commands for a mutation's znode; empty if there are none. */
+  private String stored(Tenure tenure, List<Command> commands, int mutationsVersion) {
+    return commands.isEmpty()
+        ? ""
+        : tenure
+            .log()
+            .sets()
+            .store(
+                MutationEntry.commandsText(commands, replica.settings().format()),
+                mutationsVersion);
+  }
+
   private boolean addMutation(
       Tenure tenure,
       BlockLocks locks,
-      List<Command> commands,
+      String commands,
       Predicate<String> reach,
       int alterVersion,
       List<Op> ops) {
@@ -514,12 +529,7 @@ public final class Alters {
     }
     int format = replica.settings().format();
     MutationEntry entry =
-        new MutationEntry(
-            replica.shardSeconds(),
-            replica.name(),
-            numbers,
-            MutationEntry.commandsText(commands, format),
-            alterVersion);
+        new MutationEntry(replica.shardSeconds(), replica.name(), numbers, commands, alterVersion);
     ops.add(Op.create(Op.Kind.CREATE_SEQUENTIAL, paths.mutations() + "/", entry.text(format)));
     return true;
   }

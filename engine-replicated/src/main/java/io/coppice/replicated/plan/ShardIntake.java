@@ -8,6 +8,7 @@ import io.coppice.coordination.MultiResult.Committed;
 import io.coppice.coordination.Op;
 import io.coppice.coordination.Read;
 import io.coppice.coordination.Znode;
+import io.coppice.language.parse.StoredSets;
 import io.coppice.parts.name.PartName;
 import io.coppice.replicated.execute.Downloads;
 import io.coppice.replicated.execute.SchemaFollower;
@@ -230,7 +231,7 @@ public final class ShardIntake {
     return Znodes.data(tenure.session(), table.mutations(), Znodes.names(list)).values().stream()
         .map(node -> MutationEntry.parse(node.text()))
         .filter(mutation -> mutation.blockNumbers().getOrDefault(partition, -1L) > number)
-        .map(MutationEntry::commands)
+        .map(mutation -> StoredSets.commands(mutation.commands()))
         .toList();
   }
 }

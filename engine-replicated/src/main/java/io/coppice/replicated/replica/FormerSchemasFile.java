@@ -6,6 +6,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.error.IoFailures;
 import io.coppice.base.hash.SipHash;
+import io.coppice.language.parse.StoredSets;
 import io.coppice.language.text.ByteText;
 import io.coppice.replicated.log.MutationEntry;
 import io.coppice.replicated.znode.TableSchema;
@@ -78,7 +79,8 @@ public final class FormerSchemasFile {
   }
 
   private static String key(MutationEntry mutation) {
-    byte[] bytes = ByteText.bytes(mutation.blockNumbers() + mutation.commands());
+    byte[] bytes =
+        ByteText.bytes(mutation.blockNumbers() + StoredSets.commands(mutation.commands()));
     return "%016x ".formatted(new SipHash().update(bytes).hash64());
   }
 }

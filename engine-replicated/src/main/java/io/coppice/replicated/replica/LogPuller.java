@@ -9,6 +9,7 @@ import io.coppice.coordination.Op;
 import io.coppice.coordination.Read;
 import io.coppice.coordination.SequentialName;
 import io.coppice.coordination.Znode;
+import io.coppice.language.parse.StoredSets;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Removals;
 import io.coppice.replicated.log.Action;
@@ -60,6 +61,7 @@ public final class LogPuller {
   private final UnrecordedTransactions unrecorded;
   private final LogPace pace;
   private final UnfinishedMutations kept;
+  private final MutationSets sets;
   private final Duty pulling;
   private final Duty settling;
   private final Runnable watch = this::noticed;
@@ -79,6 +81,7 @@ public final class LogPuller {
 
   LogPuller(Tenure tenure) {
     this.tenure = tenure;
+    this.sets = new MutationSets(tenure);
     this.replica = tenure.replica();
     this.turn = new Turn(replica.services().scheduler(), "pull the log");
     this.unrecorded = new UnrecordedTransactions(tenure);
@@ -252,7 +255,25 @@ public final class LogPuller {
     return mutations.entries().tailMap(mutationPointer, false);
   }
 
-  /** What the disk has of those. */
+  /** The large sets of the mutations. */
+  public MutationSets sets() {
+    return sets;
+  }
+
+  /** Frees the memory of the sets of the mutations up to one, which no replica needs any more. */
+  void releaseSets(String done) {
+    turn.take(
+        () -> {
+          NavigableMap<String, MutationEntry> now = new TreeMap<>(mutations.entries());
+          now.headMap(done, true)
+              .replaceAll(
+                  (name, one) -> one.withCommands(StoredSets.withoutMembers(one.commands())));
+          mutations = new MutationList(now);
+          return done;
+        });
+  }
+
+  /** What the disk has of the unfinished mutations. */
   UnfinishedMutations kept() {
     return kept;
   }
@@ -462,7 +483,7 @@ public final class LogPuller {
         times.meant(entry.sourceReplica(), entry.createTimeSeconds(), replica.nowSeconds()),
         entry.sourceReplica(),
         entry.blockNumbers(),
-        entry.commands(),
+        sets.load(entry.commands()),
         entry.alterVersion());
   }
 }

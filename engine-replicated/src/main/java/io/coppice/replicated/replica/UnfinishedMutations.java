@@ -5,6 +5,7 @@ import io.coppice.base.disk.AtomicFile;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.language.parse.StoredSets;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.text.ByteText;
 import io.coppice.merge.mutate.MutationTask;
@@ -206,7 +207,7 @@ public final class UnfinishedMutations {
                       replica.error(
                           ErrorCode.NOT_IMPLEMENTED,
                           "%s is not supported here; a ClickHouse replica has to do it",
-                          mutation.commands()))
+                          StoredSets.commands(mutation.commands())))
               .stream()
               .filter(command -> mutation.alterVersion() < 0 || !SchemaHistory.keeps(command))
               .toList();

@@ -18,6 +18,7 @@ import java.util.regex.Pattern;
  * inserts: by identity                 missing up to release c3a5bef4
  * transactions: whole                  missing up to release c3a5bef4
  * dropped ids: noted                   missing up to commit 55c963616
+ * mutation sets: stored                missing up to release 1.0.0
  * views: fed                           only if the table feeds materialized views
  * instants: taken sent%20at            the columns of DateTime64(p, 'UTC') that are not ambiguous
  * </pre>
@@ -30,6 +31,7 @@ import java.util.regex.Pattern;
  * @param identities whether it knows an insert by what the client has sent
  * @param transactions whether it shows all of a transaction or none
  * @param droppedIds whether it looks for the note of deduplication ids that a large drop leaves
+ * @param storedSets whether it reads the sets of a mutation from their own znodes
  */
 public record ReplicaMark(
     int hostVersion,
@@ -38,7 +40,9 @@ public record ReplicaMark(
     boolean knowsSources,
     boolean identities,
     boolean transactions,
-    boolean droppedIds) {
+    boolean droppedIds,
+    boolean storedSets) {
+  private static final String STORED_SETS = "mutation sets: stored\n";
   private static final String DROPPED_IDS = "dropped ids: noted\n";
   private static final String TRANSACTIONS = "transactions: whole\n";
   private static final String IDENTITIES = "inserts: by identity\n";
@@ -50,7 +54,27 @@ public record ReplicaMark(
 
   /** The mark of a replica of this release. */
   public ReplicaMark(int hostVersion, boolean loader) {
-    this(hostVersion, loader, true, true, true, true, true);
+    this(hostVersion, loader, true, true, true, true, true, true);
+  }
+
+  /** The mark of a release that has all sets of a mutation in its commands. */
+  public ReplicaMark(
+      int hostVersion,
+      boolean loader,
+      boolean partitionIds,
+      boolean knowsSources,
+      boolean identities,
+      boolean transactions,
+      boolean droppedIds) {
+    this(
+        hostVersion,
+        loader,
+        partitionIds,
+        knowsSources,
+        identities,
+        transactions,
+        droppedIds,
+        false);
   }
 
   /** The mark of a release that trusts the ids which a large drop leaves. */
@@ -92,7 +116,8 @@ public record ReplicaMark(
                     text.contains("\n" + KNOWS_SOURCES),
                     text.contains("\n" + IDENTITIES),
                     text.contains("\n" + TRANSACTIONS),
-                    text.contains("\n" + DROPPED_IDS)));
+                    text.contains("\n" + DROPPED_IDS),
+                    text.contains("\n" + STORED_SETS)));
   }
 
   /** The text of a mark for another version of the host. It keeps the lines of later releases. */
@@ -111,6 +136,7 @@ public record ReplicaMark(
         + (knowsSources ? KNOWS_SOURCES : "")
         + (identities ? IDENTITIES : "")
         + (transactions ? TRANSACTIONS : "")
-        + (droppedIds ? DROPPED_IDS : "");
+        + (droppedIds ? DROPPED_IDS : "")
+        + (storedSets ? STORED_SETS : "");
   }
 }

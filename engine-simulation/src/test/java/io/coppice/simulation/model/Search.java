@@ -1,5 +1,7 @@
 package io.coppice.simulation.model;
 
+import io.coppice.base.check.SmallThresholds;
+import io.coppice.base.check.Threshold;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -52,7 +54,9 @@ final class Search {
       Script.World world, boolean everyRoute, Report counts, Consumer<ModelRun> lines) {
     ModelRun run = new ModelRun(new Machines(world, fault), everyRoute, counts);
     Optional<Finding> finding = Optional.empty();
-    try (run) {
+    try (SmallThresholds small =
+            SmallThresholds.draw(world.seed(), Threshold.MUTATION_SET_BYTES::equals);
+        run) {
       lines.accept(run);
       run.finish();
     } catch (Abandoned e) {

@@ -7,6 +7,7 @@ import io.coppice.expression.compile.PinnedSettings;
 import io.coppice.expression.setting.SettingEffects;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.parse.StoredSets;
 import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Alter.Command;
@@ -128,6 +129,9 @@ public final class MutationSettings {
   private Expression pinned(Expression value, Optional<String> column) {
     Expression whole =
         column.map(name -> ExpressionCompiler.stored(value, types.get(name))).orElse(value);
+    if (ExpressionRewriter.any(value, part -> StoredSets.digest(part).isPresent())) {
+      return PinnedSettings.of(whole, session); // its members cannot be rewritten
+    }
     return ofSettings
         .portable(whole)
         .flatMap(plain -> withZone(plain, column))

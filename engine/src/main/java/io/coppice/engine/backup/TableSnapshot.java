@@ -16,6 +16,7 @@ import io.coppice.engine.table.PartCopier;
 import io.coppice.engine.table.TableMutations;
 import io.coppice.engine.table.TableState;
 import io.coppice.engine.version.VersionStore;
+import io.coppice.language.parse.StoredSets;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.TableName;
 import io.coppice.merge.mutate.MutationChain;
@@ -40,7 +41,6 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -154,11 +154,11 @@ final class TableSnapshot implements Closeable {
         commands
             .map(
                 all ->
-                    all.stream()
-                        .filter(command -> !SchemaHistory.keeps(command))
-                        .filter(command -> !clearsUnknown(present.definition(), command))
-                        .map(command -> "(" + command.text() + ")")
-                        .collect(Collectors.joining(", ")))
+                    StoredSets.text(
+                        all.stream()
+                            .filter(command -> !SchemaHistory.keeps(command))
+                            .filter(command -> !clearsUnknown(present.definition(), command))
+                            .toList()))
             .orElse(text);
     if (!rest.isEmpty()) {
       mutations.put(number, new PendingMutation(number, new TreeMap<>(blocks), rest));

@@ -716,6 +716,7 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
     if (!table.readOnly()) {
       cleaner.removeNeedless();
       cleaner.cleanOutdated();
+      mutating.dropSets();
       if (coversAwaitRoom.getAndSet(false)) {
         coverListed();
         deleteDropped();

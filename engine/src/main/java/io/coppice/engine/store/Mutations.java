@@ -2,12 +2,14 @@ package io.coppice.engine.store;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.disk.AtomicFile;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.error.IoFailures;
 import io.coppice.engine.runtime.Cleanup;
 import io.coppice.language.parse.Parser;
+import io.coppice.language.parse.StoredSets;
 import io.coppice.language.statement.Alter.Command;
 import io.coppice.merge.mutate.MutationTask;
 import io.coppice.parts.format.MutationFile;
@@ -32,7 +34,6 @@ import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BiPredicate;
-import java.util.stream.Collectors;
 
 /**
  * The mutations of a table as their files say what they are, and what became of them. A part goes
@@ -89,9 +90,13 @@ public final class Mutations {
     }
 
     public static Mutation of(long number, Instant created, List<Command> commands) {
-      String text =
-          commands.stream().map(c -> "(" + c.text() + ")").collect(Collectors.joining(", "));
-      return new Mutation(number, created, text, Optional.of(List.copyOf(commands)));
+      return new Mutation(
+          number, created, StoredSets.text(commands), Optional.of(List.copyOf(commands)));
+    }
+
+    /** Whether its text has the members of {@link StoredSets}. */
+    public boolean hasSets() {
+      return StoredSets.hasMembers(text);
     }
 
     public boolean served() {
@@ -190,7 +195,10 @@ public final class Mutations {
     } catch (EngineException e) {
       Heap.rethrowIfFull(e);
       System.getLogger(Mutations.class.getName())
-          .log(System.Logger.Level.WARNING, "a mutation that is not understood: " + text, e);
+          .log(
+              System.Logger.Level.WARNING,
+              "a mutation that is not understood: " + StoredSets.commands(text),
+              e);
       return Optional.empty();
     }
   }
@@ -442,6 +450,21 @@ public final class Mutations {
    */
   public void forgetOld(long done) throws IOException {
     forget(done, KEPT);
+  }
+
+  /** Takes the members of its sets out of a finished mutation, in its file and in memory. */
+  public void dropSets(Mutation finished) throws IOException {
+    String text = StoredSets.commands(finished.text());
+    Mutation small = new Mutation(finished.number(), finished.created(), text, commands(text));
+    lock.lock();
+    try {
+      if (known.containsKey(small.number())) {
+        AtomicFile.write(directory, small.file(), new MutationFile(small.created(), text).write());
+        add(small);
+      }
+    } finally {
+      lock.unlock();
+    }
   }
 
   private void forget(long upTo, int kept) throws IOException {

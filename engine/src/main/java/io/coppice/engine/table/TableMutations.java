@@ -151,7 +151,8 @@ public final class TableMutations {
    */
   public Mutation narrowed(Mutation mutation) {
     List<Command> commands = mutation.commands().orElseThrow();
-    if (!commands.stream().allMatch(TableMutations::mayLeaveOut)) {
+    // Its sets are dropped in the end, so it must not reach further parts later.
+    if (mutation.hasSets() || !commands.stream().allMatch(TableMutations::mayLeaveOut)) {
       return mutation;
     }
     MutationPartitions reach =
@@ -229,6 +230,15 @@ public final class TableMutations {
   /** A source comes back if a start finds its result broken, and then needs the mutation again. */
   private boolean hasSources(Mutation mutation) {
     return table.partSet().anyOutdated(part -> !part.patch() && mutation.awaits(part));
+  }
+
+  /** Frees the large sets of the mutations that no part can need any more. */
+  public void dropSets() {
+    for (Mutation one : mutations.all()) {
+      if (one.hasSets() && one.number() <= waiting.finished() && !hasSources(one)) {
+        Cleanup.run("drop the sets of " + one.file(), () -> mutations.dropSets(one));
+      }
+    }
   }
 
   /** Deletes the files of mutations that have long been finished. */
