@@ -144,8 +144,7 @@ class RetryCombinationsTest {
 
   @ParameterizedTest
   @MethodSource("schemes")
-  void aPartlyDroppedBlockIsRefusedWhereAViewWouldCountItAgain(Way way, String scheme)
-      throws IOException {
+  void aViewCountsAPartlyDroppedBlockOnce(Way way, String scheme) throws IOException {
     String rows = "(1, 2, 1), (2, 1, 1)";
     String drop = "ALTER TABLE t DROP PARTITION 1";
     run("SET coppice_allow_partial_transactions = 1");
@@ -160,6 +159,11 @@ class RetryCombinationsTest {
     run("TRUNCATE TABLE t");
     insert(way, scheme, rows);
     run(drop);
+    if (way.route() != Route.TRANSACTION && scheme.contains("auto")) {
+      insert(way, scheme, rows);
+      assertThat(List.of(count("t"), count("whole"))).containsExactly(2, 2);
+      return;
+    }
     assertThatThrownBy(() -> insert(way, scheme, rows))
         .hasMessageContaining("only some partitions");
     assertThat(List.of(count("t"), count("whole"))).containsExactly(1, 2);

@@ -7,6 +7,7 @@ import io.coppice.coordination.Op;
 import io.coppice.coordination.Read;
 import io.coppice.coordination.SequentialName;
 import io.coppice.coordination.Znode;
+import io.coppice.replicated.insert.DroppedIds;
 import io.coppice.replicated.insert.MovedParts;
 import io.coppice.replicated.log.MutationEntry;
 import io.coppice.replicated.probe.Probe;
@@ -209,6 +210,9 @@ public final class Cleanup {
     List<Duration> waits = new ArrayList<>();
     for (int i = 0; i < windows.size(); i++) {
       windows.get(i).trim(counts.get(i), replica.shard().hasServers()).ifPresent(waits::add);
+    }
+    if (counts.stream().anyMatch(count -> count > 0)) {
+      DroppedIds.trim(tenure, clock).ifPresent(waits::add);
     }
     if (counts.get(windows.size()) > 0) {
       MovedParts.trim(tenure, clock).ifPresent(waits::add);

@@ -150,7 +150,7 @@ public final class Recovery {
       setAside(part, unexplained.contains(part));
     }
     registry.trust();
-    DroppedIds.delete(tenure.session(), replica.paths()); // other programs would trust them
+    DroppedIds.deleteIfTrusted(tenure.session(), replica.paths());
     for (PartName part :
         Replica.partNames(tenure.session().children(replica.paths().quorumFailed()))) {
       if (active(part)) {

@@ -234,7 +234,24 @@ public final class DedupIds {
   }
 
   /**
-   * The same for ranges that may have rows.
+   * The operations of a DETACH, which leave the ids to {@link DroppedIds} so that an ATTACH can
+   * keep them. Empty if they must be forgotten at once.
+   */
+  public static Optional<List<Op>> suspending(Tenure tenure, List<PartName> ranges) {
+    if (tenure.replica().settings().classic()
+        || !DroppedIds.isKnownToAll(tenure.session(), tenure.paths())) {
+      return Optional.empty();
+    }
+    List<MovedParts.Origin> origins = origins(tenure, ranges);
+    Found found = findDropped(tenure.session(), origins);
+    return found.changes().isEmpty() || found.versions().size() > 1
+        ? Optional.empty()
+        : Optional.of(
+            found.guarded(DroppedIds.adding(tenure.session(), tenure.paths(), origins), 0));
+  }
+
+  /**
+   * As {@link #forgetting(Tenure, List)}, for ranges that may have rows.
    *
    * @param forced whether ids may be forgotten before their rows go
    * @throws EngineException LIMIT_EXCEEDED if that is needed, and not forced
@@ -489,7 +506,7 @@ public final class DedupIds {
    * The blocks of a partition outside some sorted parts. They are named like parts, since a range
    * would take all claims along.
    */
-  private static List<PartName> around(String partition, List<PartName> parts) {
+  static List<PartName> around(String partition, List<PartName> parts) {
     long level = PartName.LEGACY_MAX_LEVEL - 1;
     List<PartName> gaps = new ArrayList<>();
     long next = 0;
@@ -670,6 +687,11 @@ public final class DedupIds {
           changes.addAll(changing.apply(new Listing(table, nodes, parts, new HashSet<>(all))));
         });
     return new Found(changes, versions);
+  }
+
+  /** Whether a drop in a partition looks at an id. */
+  static boolean mayBeIn(String id, String partition) {
+    return partitionOf(id).equals(partition) || partitionOf(id).equals(ANY_PARTITION);
   }
 
   private static String partitionOf(String id) {

@@ -4,34 +4,48 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.Coordinator;
 import io.coppice.coordination.Op;
+import io.coppice.coordination.Read;
 import io.coppice.coordination.Znode;
 import io.coppice.parts.name.PartName;
+import io.coppice.replicated.replica.CoordinatorClock;
 import io.coppice.replicated.replica.Peer;
 import io.coppice.replicated.replica.TablePaths;
 import io.coppice.replicated.replica.Tenure;
 import io.coppice.replicated.replica.Znodes;
 import io.coppice.replicated.znode.ReplicaMark;
 import java.lang.System.Logger.Level;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BiConsumer;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
- * Stands for the deletion of {@link DedupIds} that do not fit in the transaction of their drop.
- * That creates the znode {@value #NODE} instead. Whoever finds it deletes the ids before trusting
- * one, and then the znode. Stateless.
+ * Stands for the deletion of {@link DedupIds} that stay for a while after their rows have left.
+ * Those of a large drop do not fit in its transaction, and those of a DETACH are needed again after
+ * an ATTACH. The statement lists its ranges in the znode {@value #NODE} instead. Whoever finds an
+ * id of such a range deletes the range's ids before trusting one. Stateless.
  *
  * <pre>
  *   coppice dropped ids 1
  *   for each part or range, a line: its name, a tab, and a zxid
  * </pre>
  *
- * <p>Only ids that are older than that zxid and than the znode are deleted.
+ * <p>Only ids that are older than that zxid and than the znode are deleted. The ids of a part stay
+ * if a later record of {@link MovedParts} says that it was attached. Release 1.0.0 deletes them
+ * too.
  */
 public final class DroppedIds {
   static final String NODE = "temp/coppice_dropped_ids";
   private static final String HEAD = "coppice dropped ids 1\n";
+
+  private static final int MAX_LINES = 1000;
 
   private DroppedIds() {}
 
@@ -43,11 +57,51 @@ public final class DroppedIds {
 
   /** The operation that drops a table's ids of some parts. It must be {@link DedupIds#guarded}. */
   static Op noting(TablePaths table, List<MovedParts.Origin> origins) {
+    return Op.create(
+        table.of(NODE), text(origins.stream().filter(one -> one.table().equals(table)).toList()));
+  }
+
+  /** The same for a DETACH, which leaves the lines of earlier ones as they are. */
+  static List<Op> adding(Coordinator session, TablePaths table, List<MovedParts.Origin> origins) {
+    Optional<Znode> note = session.get(table.of(NODE));
+    if (note.isEmpty()) {
+      return List.of(noting(table, origins));
+    }
+    List<MovedParts.Origin> all = new ArrayList<>(parse(table, note.get()));
+    if (all.size() > MAX_LINES) {
+      delete(session, table); // the guard then asks for a retry
+    }
+    all.addAll(origins);
+    return List.of(Op.delete(table.of(NODE)), noting(table, all));
+  }
+
+  private static String text(List<MovedParts.Origin> origins) {
     StringBuilder text = new StringBuilder(HEAD);
-    origins.stream()
-        .filter(one -> one.table().equals(table))
-        .forEach(one -> text.append(one.part().text() + "\t" + one.zxid() + "\n"));
-    return Op.create(table.of(NODE), text.toString());
+    origins.forEach(one -> text.append(one.part().text() + "\t" + one.zxid() + "\n"));
+    return text.toString();
+  }
+
+  /**
+   * Before the commit of an ATTACH: what keeps the ids of a detached part, once it has a new name.
+   * That does nothing if rows have left the table meanwhile, because they may be the part's. 1 RTT.
+   */
+  public static Optional<BiConsumer<Tenure, PartName>> keeping(Tenure before, PartName detached) {
+    TablePaths table = before.paths();
+    String drops = table.of("alter_partition_version");
+    List<Optional<Znode>> nodes =
+        before.session().read(List.of(Read.data(drops), Read.data(table.of(NODE))));
+    if (nodes.stream().anyMatch(Optional::isEmpty)
+        || parse(table, nodes.get(1).get()).stream()
+            .allMatch(one -> one.part().disjoint(detached))) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        (tenure, attached) ->
+            tenure.multi(
+                List.of(
+                    Op.check(drops, nodes.get(0).get().version()),
+                    Op.check(tenure.replica().own().parts() + "/" + attached.text(), Op.ANY),
+                    MovedParts.attaching(tenure, detached, attached))));
   }
 
   /** Deletes the ids that a committed transaction has left. It does not fail the statement. */
@@ -74,35 +128,118 @@ public final class DroppedIds {
     List<String> paths = new ArrayList<>(List.of(NODE));
     paths.addAll(ids);
     while (!ids.isEmpty()) {
-      Map<String, Znode> found = Znodes.data(tenure.session(), tenure.paths().root(), paths);
-      if (found.containsKey(NODE)) {
-        delete(tenure.session(), tenure.paths());
-      } else if (!CompanionIds.forgetOrphan(tenure, found)) {
+      Map<String, Znode> found =
+          new LinkedHashMap<>(Znodes.data(tenure.session(), tenure.paths().root(), paths));
+      Optional<Znode> note = Optional.ofNullable(found.remove(NODE));
+      if (!deleteAmong(tenure, note, found) && !CompanionIds.forgetOrphan(tenure, found)) {
         return found;
       }
     }
     return Map.of();
   }
 
+  /** Returns whether one of the found ids may be dropped. They must then be read again. */
+  static boolean deleteAmong(Tenure tenure, Optional<Znode> note, Map<String, Znode> found) {
+    Predicate<MovedParts.Origin> met =
+        line ->
+            found.entrySet().stream()
+                .anyMatch(
+                    id ->
+                        id.getValue().createdZxid() < line.zxid()
+                            && DedupIds.mayBeIn(id.getKey(), line.part().partition()));
+    if (note.isEmpty() || parse(tenure.paths(), note.get()).stream().noneMatch(met)) {
+      return false;
+    }
+    delete(tenure.session(), tenure.paths(), met);
+    return true;
+  }
+
+  /**
+   * Deletes the dropped ids if a replica would trust them, or if they are older than the window.
+   * Returns the time until then.
+   */
+  public static Optional<Duration> trim(Tenure tenure, CoordinatorClock clock) {
+    Optional<Znode> note = tenure.session().get(tenure.paths().of(NODE));
+    if (note.isEmpty()) {
+      return Optional.empty();
+    }
+    clock.see(note.get());
+    Duration left = clock.untilOlder(note.get().createdMillis(), MovedParts.windowMillis(tenure));
+    if (!left.isZero() && isKnownToAll(tenure.session(), tenure.paths())) {
+      return Optional.of(left);
+    }
+    delete(tenure.session(), tenure.paths());
+    return Optional.empty();
+  }
+
+  /** Deletes the dropped ids if a replica would trust them. 1 RTT if there are none. */
+  public static void deleteIfTrusted(Coordinator session, TablePaths table) {
+    if (session.get(table.of(NODE)).isPresent() && !isKnownToAll(session, table)) {
+      delete(session, table);
+    }
+  }
+
   /** Deletes the dropped ids of a table. 1 RTT if there are none. */
-  public static void delete(Coordinator session, TablePaths table) {
+  static void delete(Coordinator session, TablePaths table) {
+    delete(session, table, any -> true);
+  }
+
+  private static void delete(
+      Coordinator session, TablePaths table, Predicate<MovedParts.Origin> chosen) {
+    String path = table.of(NODE);
     for (int attempt = 0; attempt < Znodes.MOST_ATTEMPTS; attempt++) {
-      Optional<Znode> note = session.get(table.of(NODE));
-      if (note.isEmpty()) {
+      Optional<Znode> note = session.get(path);
+      Map<Boolean, List<MovedParts.Origin>> lines =
+          note.stream()
+              .flatMap(one -> parse(table, one).stream())
+              .collect(Collectors.partitioningBy(chosen));
+      if (lines.get(true).isEmpty()) {
         return;
       }
-      DedupIds.Found found = DedupIds.findDropped(session, parse(table, note.get()));
+      List<MovedParts.Origin> attached = MovedParts.all(session, table);
+      DedupIds.Found found =
+          DedupIds.findDropped(
+              session, lines.get(true).stream().flatMap(line -> without(line, attached)).toList());
       // The guard fails if another drop replaces the znode after this look.
-      if (session
-          .get(table.of(NODE))
-          .map(Znode::createdZxid)
-          .equals(note.map(Znode::createdZxid))) {
+      if (session.get(path).map(Znode::modifiedZxid).equals(note.map(Znode::modifiedZxid))) {
         List<Op> ops = new ArrayList<>(found.changes());
-        ops.add(Op.delete(table.of(NODE)));
+        ops.add(
+            lines.get(false).isEmpty() ? Op.delete(path) : Op.set(path, text(lines.get(false))));
         new DedupIds.Found(ops, found.versions()).commitInPieces(session);
       }
     }
     throw Znodes.overtaken("forget the deduplication ids of the dropped rows of " + table.root());
+  }
+
+  /** The blocks of a line that have not been attached since. */
+  private static Stream<MovedParts.Origin> without(
+      MovedParts.Origin line, List<MovedParts.Origin> records) {
+    PartName range = line.part();
+    List<PartName> back =
+        records.stream()
+            .filter(one -> one.table().equals(line.table()) && one.zxid() > line.zxid())
+            .map(MovedParts.Origin::part)
+            .filter(part -> !part.disjoint(range))
+            .sorted(Comparator.comparingLong(PartName::minBlock))
+            .toList();
+    if (back.isEmpty()) {
+      return Stream.of(line);
+    }
+    // A gap outside the range gets a zxid that no id precedes.
+    return DedupIds.around(range.partition(), back).stream()
+        .map(
+            gap ->
+                gap.disjoint(range)
+                    ? new MovedParts.Origin(0, gap, line.table(), 0)
+                    : new MovedParts.Origin(
+                        0,
+                        new PartName(
+                            range.partition(),
+                            Math.max(gap.minBlock(), range.minBlock()),
+                            Math.min(gap.maxBlock(), range.maxBlock()),
+                            gap.level()),
+                        line.table(),
+                        line.zxid()));
   }
 
   private static List<MovedParts.Origin> parse(TablePaths table, Znode note) {

@@ -470,14 +470,11 @@ public final class InsertCommit {
     idsOfParts.forEach(ids -> ids.forEach(id -> reads.add(Read.data(replica.paths().of(id)))));
     roundTrips++;
     List<Optional<Znode>> nodes = tenure.session().read(reads); // 1 RTT
-    if (nodes.get(first - 3).isPresent()) {
-      DroppedIds.delete(tenure.session(), replica.paths());
-      return readKnown(tenure, parts, passed);
-    }
     Iterator<Optional<Znode>> next = nodes.listIterator(first);
     Map<String, Znode> there = new LinkedHashMap<>();
     idsOfParts.forEach(ids -> ids.forEach(id -> next.next().ifPresent(one -> there.put(id, one))));
-    if (CompanionIds.forgetOrphan(tenure, there)) {
+    if (DroppedIds.deleteAmong(tenure, nodes.get(first - 3), there)
+        || CompanionIds.forgetOrphan(tenure, there)) {
       return readKnown(tenure, parts, passed);
     }
     if (parts.stream().anyMatch(ids -> StaleIds.mayBeAmong(ids, there))) {

@@ -30,7 +30,8 @@ import java.util.stream.Collectors;
 
 /**
  * Records where the parts that came from other shards were inserted. Their deduplication ids stay
- * on those shards, so that a retry there is known, and must go when the rows go here.
+ * on those shards, so that a retry there is known, and must go when the rows go here. An attached
+ * part has such a record too, because its ids keep the name that it had before its DETACH.
  *
  * <p>The transaction of each move creates one znode below {@link TablePaths#movedParts}, named by
  * the partition and a sequence number. A cleanup deletes it after the deduplication window.
@@ -94,6 +95,21 @@ public final class MovedParts {
     ops.add(
         Op.create(Op.Kind.CREATE_SEQUENTIAL, directory + "/" + partition + "_", text.toString()));
     return ops;
+  }
+
+  /** The operation that records an attached part, with the origins that it had before. */
+  static Op attaching(Tenure tenure, PartName detached, PartName attached) {
+    TablePaths table = tenure.paths();
+    tenure.multi(List.of(Op.create(table.movedParts(), ""))); // refused if it is there
+    StringBuilder text = new StringBuilder(HEAD);
+    append(text, attached.minBlock(), detached, table);
+    within(tenure.session(), table, List.of(detached)).stream()
+        .filter(earlier -> earlier.table().equals(table))
+        .forEach(earlier -> append(text, attached.minBlock(), earlier.part(), table));
+    return Op.create(
+        Op.Kind.CREATE_SEQUENTIAL,
+        table.movedParts() + "/" + attached.partition() + "_",
+        text.toString());
   }
 
   /**
@@ -267,17 +283,21 @@ public final class MovedParts {
         .toList();
   }
 
+  /** The longer of the table's two deduplication windows. */
+  static long windowMillis(Tenure tenure) {
+    ReplicaSettings settings = tenure.replica().settings();
+    return Math.max(
+        settings.time(ReplicaSettings.DEDUP_SECONDS).toMillis(),
+        settings.time(ReplicaSettings.ASYNC_DEDUP_SECONDS).toMillis());
+  }
+
   /** Deletes the records that are older than any id. Returns the time until the next may go. */
   public static Optional<Duration> trim(Tenure tenure, CoordinatorClock clock) {
     TablePaths table = tenure.paths();
     List<String> names = new ArrayList<>(names(tenure.session(), table));
     names.sort(Comparator.comparing(name -> name.substring(name.lastIndexOf('_') + 1)));
-    ReplicaSettings settings = tenure.replica().settings();
     Optional<Duration> next = Optional.empty();
-    long ageMillis =
-        Math.max(
-            settings.time(ReplicaSettings.DEDUP_SECONDS).toMillis(),
-            settings.time(ReplicaSettings.ASYNC_DEDUP_SECONDS).toMillis());
+    long ageMillis = windowMillis(tenure);
     for (String name : names) {
       String path = table.movedParts() + "/" + name;
       Optional<Znode> record = tenure.session().get(path);

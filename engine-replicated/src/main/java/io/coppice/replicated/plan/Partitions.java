@@ -183,8 +183,12 @@ public final class Partitions {
     partitions.add(batch.get(batch.size() - 1));
     try (BlockLocks locks = new BlockLocks(tenure)) {
       List<PartName> ranges = below(tenure, locks, partitions);
+      List<LogEntry> logged = ranges.stream().map(entry).toList();
+      boolean detach = logged.get(0).action() instanceof Action.DropRange drop && drop.detach();
+      Optional<List<Op>> suspended =
+          detach ? DedupIds.suspending(tenure, ranges) : Optional.empty();
       if (dropping) {
-        Optional<List<Op>> ids = DedupIds.forgetting(tenure, ranges, forced);
+        Optional<List<Op>> ids = suspended.or(() -> DedupIds.forgetting(tenure, ranges, forced));
         if (ids.isEmpty()) {
           return Optional.of(List.of());
         }
@@ -193,13 +197,12 @@ public final class Partitions {
         ops.add(Op.set(paths.log(), ""));
       }
       ops.addAll(locks.release());
-      List<LogEntry> logged = ranges.stream().map(entry).toList();
       for (LogEntry one : logged) {
         if (one.action() instanceof Action.DropRange drop) {
           ops.addAll(SharedParts.removal(tenure, drop.range(), drop.detach()));
         }
       }
-      if (logged.get(0).action() instanceof Action.DropRange drop && drop.detach()) {
+      if (detach) {
         ops.addAll(DetachRecord.creation(tenure, ranges));
       }
       int first = ops.size();
@@ -208,7 +211,9 @@ public final class Partitions {
         return Optional.empty();
       }
       locks.usedAll();
-      DroppedIds.deleteAfter(tenure, ops);
+      if (suspended.isEmpty()) {
+        DroppedIds.deleteAfter(tenure, ops);
+      }
       tenure.log().wake();
       return Optional.of(
           IntStream.range(first, ops.size())
@@ -283,13 +288,20 @@ public final class Partitions {
                 throw replica.error(
                     ErrorCode.PART_IS_TEMPORARILY_LOCKED, "can't drop it now: %s", against.get());
               }
-              ops.addAll(forgetting(tenure, part));
+              Optional<List<Op>> suspended =
+                  detach ? DedupIds.suspending(tenure, List.of(part)) : Optional.empty();
+              ops.addAll(
+                  suspended
+                      .map(ids -> forgetting(tenure, List.of(part), ids))
+                      .orElseGet(() -> forgetting(tenure, part)));
               if (detach) {
                 ops.addAll(DetachRecord.creation(tenure, List.of(part)));
               }
               Optional<Waiting.Logged> logged =
                   predicate.commit(tenure, ops, List.of(new Action.DropRange(part, detach)));
-              logged.ifPresent(any -> DroppedIds.deleteAfter(tenure, ops));
+              if (logged.isPresent() && suspended.isEmpty()) {
+                DroppedIds.deleteAfter(tenure, ops);
+              }
               return logged;
             })
         .ifPresent(new Waiting(tenures, awaited)::forEntry);

@@ -80,6 +80,11 @@ public final class AttachedBlocks {
             .orElse(0L);
   }
 
+  /** Whether an origin is known, and its block numbers have not been used again since. */
+  public static boolean isCurrent(Tenure tenure, String origin) {
+    return !origin.isEmpty() && origin.equals(origin(tenure, range(origin)));
+  }
+
   /** The range or the part that a DETACH has named. */
   static PartName range(String origin) {
     return PartName.parse(origin.substring(0, origin.lastIndexOf('.')));

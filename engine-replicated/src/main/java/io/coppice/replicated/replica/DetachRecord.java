@@ -124,9 +124,7 @@ public final class DetachRecord {
   /** Leaves out the records from before a FORGET PARTITION, whose block numbers are used again. */
   private static Map<String, Znode> current(Tenure tenure) {
     Map<String, Znode> records = new LinkedHashMap<>(origins(tenure, any -> true));
-    records
-        .keySet()
-        .removeIf(one -> !one.equals(AttachedBlocks.origin(tenure, AttachedBlocks.range(one))));
+    records.keySet().removeIf(one -> !AttachedBlocks.isCurrent(tenure, one));
     return records;
   }
 

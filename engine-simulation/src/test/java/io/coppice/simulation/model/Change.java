@@ -88,6 +88,7 @@ record Change(
 
   void forgetIds(ModelTable table) {
     table.hasDropped = true;
+    table.mayForgetDetachedIds();
     table
         .ids
         .entrySet()

@@ -39,6 +39,11 @@ record InsertId(String identity, int partition) {
       return new Use(insert, serials, certain, true, fed, snapshots, writer);
     }
 
+    /** The id of attached rows, which are in no snapshot and may count as changed. */
+    Use attached() {
+      return new Use(insert, serials, certain, true, fed, 0, 0);
+    }
+
     Use asFed() {
       return new Use(insert, serials, certain, disturbed, true, snapshots, writer);
     }

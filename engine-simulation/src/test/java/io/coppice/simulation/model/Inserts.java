@@ -167,6 +167,14 @@ final class Inserts {
                 .map(column -> change.step().schema().orElse(table.schema).field(column).type())
                 .toList();
     String insert = token.isEmpty() ? form + rows : rows.toString();
+    if (table.detachedIds.entrySet().stream()
+        .anyMatch(
+            id ->
+                id.getKey().identity().startsWith(token + "#")
+                    || rows.stream()
+                        .anyMatch(row -> id.getValue().serials().contains(row.get("v"))))) {
+      table.mayForgetDetachedIds();
+    }
     Map<InsertId, InsertId.Use> others = new LinkedHashMap<>(table.ids);
     others.keySet().removeIf(id -> token.isEmpty() || !id.identity().startsWith(token + "#"));
     others.values().removeIf(use -> use.insert().equals(insert) || use.writer() != 0);
@@ -292,7 +300,7 @@ final class Inserts {
       Set<Long> serials = rows.stream().map(row -> row.get("v")).collect(Collectors.toSet());
       // Sums of zero leave no part and no id. In other blocks, the same rows are then stored.
       boolean certain =
-          change.table().schema.fold() != Fold.SUMMING
+          !change.table().schema.fold().cancels()
               || change.get("blockRows").isEmpty()
               || rows.stream().mapToLong(row -> row.get("s")).sum() != 0;
       use =

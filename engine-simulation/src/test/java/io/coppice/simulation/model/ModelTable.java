@@ -29,6 +29,9 @@ final class ModelTable {
   final SortedMap<Long, KeyRows> keys = new TreeMap<>();
   final Map<InsertId, InsertId.Use> ids = new HashMap<>();
 
+  /** The ids that an ATTACH brings back. */
+  final Map<InsertId, InsertId.Use> detachedIds = new HashMap<>();
+
   /** The number of each producer's next row. */
   final Map<String, Long> positions = new TreeMap<>();
 
@@ -79,6 +82,7 @@ final class ModelTable {
     ModelTable copy = emptyCopy();
     copy.keys.putAll(keys);
     copy.ids.putAll(ids);
+    copy.detachedIds.putAll(detachedIds);
     copy.positions.putAll(positions);
     copy.restores.addAll(restores);
     copy.begunRestores.addAll(begunRestores);
@@ -215,6 +219,11 @@ final class ModelTable {
     }
   }
 
+  /** A replica forgets the ids of detached rows at a drop, and when an insert meets one of them. */
+  void mayForgetDetachedIds() {
+    detachedIds.replaceAll((id, use) -> use.uncertain());
+  }
+
   /** Changes what is known of some ids. */
   void changeIds(Predicate<InsertId> which, UnaryOperator<InsertId.Use> change) {
     ids.replaceAll((id, use) -> which.test(id) ? change.apply(use) : use);
@@ -260,6 +269,7 @@ final class ModelTable {
         && path.equals(table.path)
         && keys.equals(table.keys)
         && ids.equals(table.ids)
+        && detachedIds.equals(table.detachedIds)
         && positions.equals(table.positions)
         && restores.equals(table.restores)
         && begunRestores.equals(table.begunRestores)

@@ -20,6 +20,7 @@ import io.coppice.engine.catalog.Layout;
 import io.coppice.simulation.SimReplica;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -59,7 +60,12 @@ final class PartActions {
             .does(PartActions::detach),
         command("DETACH PART", DETACH, 2, "DETACH PART " + PART)
             .by(PartActions::sendForPart)
-            .does(change -> takePart(change, row -> row.at(DETACHED + change.step().number()))),
+            .does(
+                change ->
+                    detaching(
+                        change,
+                        false,
+                        () -> takePart(change, row -> row.at(DETACHED + change.step().number())))),
         command("ATTACH PARTITION", DETACH, 6, "ATTACH PARTITION {anyPartition}")
             .that(COMBINES, COMMITS_ALONE)
             .that(RESUMES)
@@ -76,13 +82,7 @@ final class PartActions {
                 1,
                 "DROP DETACHED PARTITION {partition} SETTINGS allow_drop_detached = 1")
             .when(draws -> draws.hasRowsIn(DETACHED) && !draws.hasOwnCopies())
-            .does(
-                change ->
-                    change
-                        .table()
-                        .remove(
-                            row ->
-                                row.place().startsWith(DETACHED) && change.names(row.partition()))),
+            .does(PartActions::dropDetached),
         command("FETCH PARTITION", DETACH, 1, "FETCH PARTITION {partition} FROM '{otherPath}'")
             .when(Draws::hasOwnCopies)
             .by(PartActions::fetch)
@@ -164,6 +164,7 @@ final class PartActions {
     }
     int partition = Row.partitionOf(change.step().observed().get(0).get("k"));
     table.hasDropped = true;
+    table.mayForgetDetachedIds();
     boolean exact =
         !table.varies
             && !table.hasCopies()
@@ -202,7 +203,45 @@ final class PartActions {
 
   private static void detach(Change change) {
     change.table().move(change.reach(), row -> List.of(row.at(DETACHED + change.step().number())));
-    change.forgetIds(change.table());
+    detaching(change, change.acknowledged(), () -> change.forgetIds(change.table()));
+  }
+
+  /** Keeps the ids that a DETACH takes out of the table. */
+  private static void detaching(Change change, boolean certain, Runnable detach) {
+    ModelTable table = change.table();
+    Map<InsertId, InsertId.Use> taken = new HashMap<>(table.ids);
+    detach.run();
+    taken.keySet().removeAll(table.ids.keySet());
+    // The parts of folded rows may be empty, and those stay in the table.
+    boolean kept = certain && !table.schema.fold().cancels();
+    taken.forEach(
+        (id, use) ->
+            table.detachedIds.put(
+                id, kept && !use.disturbed() ? use.attached() : use.attached().uncertain()));
+  }
+
+  private static void dropDetached(Change change) {
+    ModelTable table = change.table();
+    table.remove(row -> row.place().startsWith(DETACHED) && change.names(row.partition()));
+    table.mayForgetDetachedIds();
+    table.detachedIds.keySet().removeIf(id -> !table.varies && change.names(id.partition()));
+  }
+
+  /**
+   * The ids come back with their rows. Those that may stay detached can come with a later ATTACH.
+   */
+  private static void attachIds(Change change) {
+    ModelTable table = change.table();
+    boolean certain = change.acknowledged() && change.step().current();
+    for (InsertId id : List.copyOf(table.detachedIds.keySet())) {
+      if (change.names(id.partition()) || table.varies) {
+        InsertId.Use use = table.detachedIds.remove(id);
+        table.ids.merge(id, certain ? use : use.uncertain(), (own, back) -> own);
+        if (!certain) {
+          table.detachedIds.put(id, use.uncertain());
+        }
+      }
+    }
   }
 
   /** A replica that lags may have yet to run a DETACH. It then attaches none of those rows. */
@@ -210,6 +249,7 @@ final class PartActions {
     ModelTable table = change.table();
     String machine = " on " + change.step().line().machine();
     Predicate<Row> named = row -> row.place().startsWith(DETACHED) && change.names(row.partition());
+    attachIds(change);
     Map<String, List<Row>> places =
         table
             .rows()

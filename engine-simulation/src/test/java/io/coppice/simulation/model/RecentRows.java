@@ -198,7 +198,17 @@ final class RecentRows {
       state.tables.forEach(
           (name, table) -> certain(table).forEach(serial -> arriving.add(new RowId(name, serial))));
       arriving.removeIf(this::had);
-      if (!arriving.isEmpty()) {
+      boolean mayBring =
+          state.tables.entrySet().stream()
+              .anyMatch(
+                  table ->
+                      table
+                          .getValue()
+                          .rows()
+                          .anyMatch(
+                              row ->
+                                  row.active() && !had(new RowId(table.getKey(), row.serial()))));
+      if (mayBring) {
         outcomes.add(
             new Switch(
                 line, arriving, line.has("COMMIT") ? Set.of() : replaced(line, state), lasting));

@@ -45,6 +45,9 @@ final class Refusals {
           lasting(
               "this replica lacked \\d+ of the parts",
               "Only another replica has some of the detached rows."),
+          lasting(
+              "that the table lacks, and lacks \\w+ of the same type",
+              "A fetched part does not say whether its column was renamed."),
           lasting("^TABLE_ALREADY_EXISTS ", "The table is attached."),
           lasting(
               "needs a DEFAULT for what is NULL", "A NULL would have no value in the new type."),

@@ -281,6 +281,9 @@ final class Sequels {
       }
       add(machine, "ALTER TABLE " + table + " ATTACH PARTITION ALL");
       attachElsewhere(machine, table);
+      if (!inserts.isEmpty() && draws.chance(features.contains(Feature.RETRIES) ? 0.6 : 0.3)) {
+        add(anyMachine(line), retry(insertOf(line), machine, 0));
+      }
       return;
     }
     if (line.has("BACKUP.*") && draws.chance(0.6)) {

@@ -20,13 +20,20 @@ final class Shrinker {
               + "|, c Int64 MATERIALIZED \\w \\+ 1");
 
   private final Function<Script, Result> replay;
-  private final Finding.Kind kind;
+  private final String kind;
   private Result best;
 
   Shrinker(Result failure, Function<Script, Result> replay) {
     this.best = failure;
     this.replay = replay;
-    this.kind = failure.finding().orElseThrow().kind;
+    this.kind = kindOf(failure.finding().orElseThrow());
+  }
+
+  /** A lasting refusal must also keep its code. */
+  private static String kindOf(Finding finding) {
+    return finding.kind == Finding.Kind.LASTING_REFUSAL
+        ? finding.getMessage().split(" ", 3)[1]
+        : finding.kind.name();
   }
 
   Result shrink() {
@@ -78,7 +85,7 @@ final class Shrinker {
 
   private boolean accept(Script script) {
     Result result = replay.apply(script);
-    boolean fails = result.finding().filter(finding -> finding.kind == kind).isPresent();
+    boolean fails = result.finding().filter(finding -> kindOf(finding).equals(kind)).isPresent();
     if (fails) {
       best = result;
     }

@@ -32,6 +32,7 @@ public record KnownIds(
     Function<String, Set<Long>> notes,
     Predicate<PartName> mutated) {
   private static final String INSERT_NOTE = "insert1";
+  static final String MUTATED_NOTE = "mutated1";
 
   /** The hash of a block that a view has got whole. */
   private static final String WHOLE_NOTE = "whole1";
@@ -156,7 +157,11 @@ public record KnownIds(
     return ids.stream()
         .map(
             part ->
-                noted(part, false).map(DeduplicationLog.Entry::part).anyMatch(mutated)
+                noted(part, false)
+                        .anyMatch(
+                            entry ->
+                                entry.notes().containsKey(MUTATED_NOTE)
+                                    || mutated.test(entry.part()))
                     ? part.knownOnlyAs(ownId(part))
                     : part)
         .toList();

@@ -26,12 +26,14 @@ import io.coppice.replicated.producer.PositionChange;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 
 /** Numbers, deduplicates and commits the inserts of a table that is not replicated. Thread-safe. */
 public final class LocalInserts {
@@ -389,6 +391,43 @@ public final class LocalInserts {
     } finally {
       idsLock.unlock();
     }
+  }
+
+  /**
+   * Before a DETACH: the texts of the ids that each part has. It gives none once rows have left the
+   * table, because a merged part may then span their blocks.
+   */
+  public Function<PartName, List<String>> idsOfParts() {
+    long lastDrop = lastDrop();
+    Map<String, List<DeduplicationLog.Entry>> byPartition =
+        withIds(any -> true, known -> deduplication.entries()).stream()
+            .collect(Collectors.groupingBy(entry -> entry.part().partition()));
+    return part ->
+        byPartition.getOrDefault(part.partition(), List.of()).stream()
+            .filter(entry -> lastDrop() == lastDrop && !entry.part().disjoint(part))
+            .map(entry -> entry.withNote(DeduplicationLog.HOLDER, entry.holder().minBlock()))
+            .map(
+                entry -> isMutated(entry.part()) ? entry.withNote(KnownIds.MUTATED_NOTE, 1) : entry)
+            .map(DeduplicationLog.Entry::text)
+            .toList();
+  }
+
+  /** Runs an ATTACH, and remembers the ids that it returns for the new parts. */
+  public void attaching(CatalogLock.Step<Map<PartName, List<String>>> attach) throws IOException {
+    long lastDrop = lastDrop();
+    List<DeduplicationLog.Entry> entries = new ArrayList<>();
+    attach
+        .run()
+        .forEach(
+            (part, ids) -> ids.forEach(id -> entries.add(DeduplicationLog.Entry.parse(id, part))));
+    holdingIds(
+        () -> {
+          if (lastDrop() == lastDrop) {
+            followDrops();
+            deduplication.window(remembered());
+            Cleanup.run("write the deduplication log", () -> deduplication.addOldest(entries));
+          }
+        });
   }
 
   /** Durably forgets all blocks of some partitions. No block is added while they are chosen. */

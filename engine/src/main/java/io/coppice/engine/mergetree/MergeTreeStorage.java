@@ -603,11 +603,12 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
       partitionCommands.dropAll(
           table,
           commands.stream().flatMap(one -> leaving(one).stream()).toList(),
-          command instanceof Alter.DetachPartition);
+          command instanceof Alter.DetachPartition
+              ? Optional.of(localInserts.idsOfParts())
+              : Optional.empty());
       deleteOrCoverListed();
     } else if (command instanceof Alter.AttachPartition attach) {
-
-      partitionCommands.attach(table, attach.partition(), settings);
+      localInserts.attaching(() -> partitionCommands.attach(table, attach.partition(), settings));
     } else if (command instanceof Alter.ReplacePartition replace) {
 
       AbstractMergeTreeStorage from =

@@ -11,12 +11,14 @@ import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.statement.PartitionId;
 import io.coppice.parts.name.DetachedName;
 import io.coppice.parts.name.PartName;
+import io.coppice.replicated.insert.DroppedIds;
 import io.coppice.replicated.insert.InsertCommit;
 import io.coppice.replicated.insert.NewPart;
 import io.coppice.replicated.replica.AttachedBlocks;
 import io.coppice.replicated.replica.DetachRecord;
 import io.coppice.replicated.replica.DetachedNotes;
 import io.coppice.replicated.replica.Replica;
+import io.coppice.replicated.replica.Tenure;
 import io.coppice.replicated.restore.MissedAlters;
 import io.coppice.replicated.table.ReplicatedTable;
 import io.coppice.replicated.znode.PartHeader;
@@ -28,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -130,7 +133,7 @@ final class AttachOnce {
   /** Commits the part of a chosen directory; false if another replica was faster. */
   boolean commit(String detached, NewPart part, Supplier<InsertCommit> commits) throws IOException {
     if (origin(detached).isEmpty()) {
-      commits.get().run(List.of(part));
+      run(detached, part, commits);
       return true;
     }
     while (admit(detached)) {
@@ -147,7 +150,7 @@ final class AttachOnce {
               List.of(),
               Optional.empty(),
               id);
-      if (commits.get().run(List.of(recording)).outcomes().get(0).part().isPresent()) {
+      if (run(detached, recording, commits)) {
         blocks(detached).recorded(part(detached));
         return true;
       }
@@ -160,6 +163,33 @@ final class AttachOnce {
       }
     }
     return false;
+  }
+
+  /**
+   * Returns whether the part is committed. The table's own rows get their deduplication ids back.
+   */
+  private boolean run(String detached, NewPart part, Supplier<InsertCommit> commits) {
+    Optional<BiConsumer<Tenure, PartName>> keeping =
+        protocol
+            .tenures()
+            .during(
+                tenure ->
+                    (replica.shared().isPresent()
+                            ? !part.sources().isEmpty()
+                            : AttachedBlocks.isCurrent(tenure, origin(detached)))
+                        ? DroppedIds.keeping(tenure, part(detached))
+                        : Optional.empty());
+    Optional<PartName> name = commits.get().run(List.of(part)).outcomes().get(0).part();
+    if (name.isPresent() && keeping.isPresent()) {
+      protocol
+          .tenures()
+          .during(
+              tenure -> {
+                keeping.get().accept(tenure, name.get());
+                return tenure;
+              });
+    }
+    return name.isPresent();
   }
 
   /** Ends the statement, after all other parts are attached. */

@@ -42,7 +42,7 @@ import java.util.stream.Stream;
  *
  * <p>The claim {@code insert1} identifies the whole insert that has brought a block. {@code whole1}
  * marks a block that a view has got whole, and {@code alias1} has the number that its parts share
- * as their holder.
+ * as their holder. {@code mutated1} marks an attached block whose rows had been changed before.
  *
  * <p>Adjacent records with the same claim {@code together} leave the window with the last of them.
  *
@@ -113,7 +113,8 @@ public final class DeduplicationLog implements AutoCloseable {
       return withNote(TOGETHER, hash >>> 8); // a note has at most 18 digits
     }
 
-    private Entry withNote(String claim, long note) {
+    /** The same block with the note of a further claim. */
+    public Entry withNote(String claim, long note) {
       Map<String, Long> all = new HashMap<>(notes);
       all.put(claim, note);
       return new Entry(block, part, former, Map.copyOf(all));
@@ -128,6 +129,23 @@ public final class DeduplicationLog implements AutoCloseable {
     /** The same block in another part. */
     public Entry in(PartName other) {
       return new Entry(block, other, former, notes);
+    }
+
+    /** Its two ids and its notes, with tabs between. */
+    public String text() {
+      StringBuilder text = new StringBuilder(block + "\t" + former);
+      new TreeMap<>(notes).forEach((claim, note) -> text.append("\t" + claim + "\t" + note));
+      return text.toString();
+    }
+
+    /** Reads a {@link #text}. */
+    public static Entry parse(String text, PartName part) {
+      String[] fields = text.split("\t");
+      Map<String, Long> notes = new HashMap<>();
+      for (int i = 2; i + 1 < fields.length; i += 2) {
+        notes.put(fields[i], Long.parseLong(fields[i + 1]));
+      }
+      return new Entry(fields[0], part, fields[1], Map.copyOf(notes));
     }
   }
 
@@ -315,6 +333,23 @@ public final class DeduplicationLog implements AutoCloseable {
   public void add(List<Entry> entries) throws IOException {
     record(entries);
     remember(entries);
+  }
+
+  /** The remembered blocks, oldest first. */
+  public List<Entry> entries() {
+    return List.copyOf(records.values());
+  }
+
+  /**
+   * Remembers forgotten blocks again as the oldest, so that they push no other out of the window.
+   */
+  public void addOldest(List<Entry> entries) throws IOException {
+    List<Entry> all = new ArrayList<>(entries);
+    all.removeIf(entry -> records.containsKey(entry.block()));
+    if (!all.isEmpty()) {
+      all.addAll(records.values());
+      add(all);
+    }
   }
 
   /**

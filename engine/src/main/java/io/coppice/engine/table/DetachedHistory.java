@@ -33,6 +33,7 @@ import java.util.function.Function;
  *   format version: 1
  *   part name TAB hash of its checksums.txt and columns.txt TAB command
  *   detached_v1 part name TAB hash TAB DETACH
+ *   ids_v1 part name TAB hash TAB a deduplication id that the part had
  *   frozen_v1 TAB head TAB id of the log, a space, and a hash of the present definition
  *   frozen_v1 TAB log TAB command
  * </pre>
@@ -55,6 +56,7 @@ public final class DetachedHistory {
 
   private static final String HEAD = "format version: 1";
   private static final String DETACHED = "detached_v1 ";
+  private static final String IDS = "ids_v1 ";
   private static final String LOG_HEAD = "frozen_v1\thead";
   private static final String LOG = "frozen_v1\tlog";
   private static final int LIMIT_BYTES = 256 << 20;
@@ -129,7 +131,9 @@ public final class DetachedHistory {
       return Map.of();
     }
     Map<String, List<String>> lines = history.linesOf(detached);
-    lines.forEach((key, own) -> own.addAll(key.startsWith(DETACHED) ? List.of() : texts(kept)));
+    lines.forEach(
+        (key, own) ->
+            own.addAll(key.startsWith(DETACHED) || key.startsWith(IDS) ? List.of() : texts(kept)));
     Optional<String> id = history.logId(table.create());
     if (id.isPresent()) {
       lines.put(LOG_HEAD, List.of(id.get() + " " + hash(after)));
@@ -211,23 +215,35 @@ public final class DetachedHistory {
     return file(lines);
   }
 
-  /** The file to write with the DETACH of a plain table's parts; none if names tell enough. */
-  static Map<String, String> detaching(TableState table, Map<PartName, Disk> parts)
+  /** The file to write with the DETACH of a plain table's parts; none if it would not change. */
+  static Map<String, String> detaching(
+      TableState table, Map<PartName, Disk> parts, Function<PartName, List<String>> ids)
       throws IOException {
     List<String> detached = table.partSet().detached();
     List<PartName> present = detached.stream().flatMap(one -> name(one).stream()).toList();
-    List<String> marks = new ArrayList<>();
+    Map<String, List<String>> added = new TreeMap<>();
     for (Map.Entry<PartName, Disk> part : parts.entrySet()) {
       if (!present.stream().allMatch(part.getKey()::disjoint)) {
-        marks.add(DETACHED + key(part.getKey(), part.getValue()));
+        added.put(DETACHED + key(part.getKey(), part.getValue()), List.of("DETACH"));
+      }
+      List<String> own = ids.apply(part.getKey());
+      if (!own.isEmpty()) {
+        added.put(IDS + key(part.getKey(), part.getValue()), own);
       }
     }
-    if (marks.isEmpty()) {
+    if (added.isEmpty()) {
       return Map.of();
     }
     Map<String, List<String>> lines = read(table.directory()).linesOf(detached);
-    marks.forEach(mark -> lines.put(mark, List.of("DETACH")));
+    lines.putAll(added);
     return file(lines);
+  }
+
+  /** The deduplication ids that a plain table's detached part had. */
+  List<String> ids(String detached) throws IOException {
+    return missed.isEmpty()
+        ? List.of()
+        : key(detached).map(key -> missed.get(IDS + key)).orElse(List.of());
   }
 
   /** The origin of a plain table's detached part; see {@link PartitionCommands.Origins}. */
@@ -255,7 +271,7 @@ public final class DetachedHistory {
     for (String name : detached) {
       Optional<String> key = key(name);
       if (key.isPresent()) {
-        for (String one : List.of(key.get(), DETACHED + key.get())) {
+        for (String one : List.of(key.get(), DETACHED + key.get(), IDS + key.get())) {
           lines.put(one, new ArrayList<>(missed.getOrDefault(one, List.of())));
         }
       }

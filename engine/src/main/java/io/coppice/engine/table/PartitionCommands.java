@@ -50,6 +50,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
@@ -153,19 +154,20 @@ public final class PartitionCommands {
     }
 
     /** A part of {@code detached/} comes back, as the table's definition is now. */
-    void attachDetached(TableState table, PartIntake intake, String detached) throws IOException {
+    PartName attachDetached(TableState table, PartIntake intake, String detached)
+        throws IOException {
       PartName old = intake.detachedName(detached);
       String adapted = table.temporary();
       temporary.add(new Directory(table, adapted));
       if (!intake.detached(detached, old, adapted)) {
-        attach(table, "detached/" + detached, old);
-        return;
+        return attach(table, "detached/" + detached, old);
       }
-      attach(table, adapted, old);
+      PartName name = attach(table, adapted, old);
       Directory original = new Directory(table, "detached/deleting_" + detached);
       original.delete();
       renames.put(path(table, "detached/" + detached), path(table, original.name()));
       replaced.add(original);
+      return name;
     }
 
     /** The active part goes: a part without rows takes its place. */
@@ -417,12 +419,17 @@ public final class PartitionCommands {
 
   /** Takes all rows out of a table. */
   public void truncate(TableState table) throws IOException {
-    table.exclusively(() -> drop(table, withRows(table, name -> true), name -> true, false));
+    table.exclusively(
+        () -> drop(table, withRows(table, name -> true), name -> true, Optional.empty()));
   }
 
   private void drop(
-      TableState table, List<Part> parts, Predicate<PartName> cancelled, boolean detach)
+      TableState table,
+      List<Part> parts,
+      Predicate<PartName> cancelled,
+      Optional<Function<PartName, List<String>>> detachedIds)
       throws IOException {
+    boolean detach = detachedIds.isPresent();
     boolean listed =
         !detach
             && !parts.isEmpty()
@@ -444,7 +451,7 @@ public final class PartitionCommands {
             change.drop(table, part);
           }
           if (detach) {
-            DetachedHistory.detaching(table, detached)
+            DetachedHistory.detaching(table, detached, detachedIds.get())
                 .forEach((file, text) -> change.files.put(change.path(table, file), text));
           }
         });
@@ -665,14 +672,21 @@ public final class PartitionCommands {
                 ErrorCode.BAD_DATA_PART_NAME, "'%s' is not a valid part name", text));
   }
 
-  /** Drops or detaches partitions and parts, all at once. */
-  public void dropAll(TableState table, List<PartitionId> partitions, boolean detach)
+  /**
+   * Drops or detaches partitions and parts, all at once.
+   *
+   * @param detachedIds present for a DETACH: the deduplication ids that each part takes along
+   */
+  public void dropAll(
+      TableState table,
+      List<PartitionId> partitions,
+      Optional<Function<PartName, List<String>>> detachedIds)
       throws IOException {
     table.exclusively(
         () -> {
           Set<Part> chosen = new LinkedHashSet<>();
           for (PartitionId partition : partitions) {
-            chosen.addAll(named(table, partition, detach));
+            chosen.addAll(named(table, partition, detachedIds.isPresent()));
           }
           List<Predicate<PartName>> taken = new ArrayList<>();
           for (PartitionId partition : partitions) {
@@ -685,7 +699,7 @@ public final class PartitionCommands {
               table,
               List.copyOf(chosen),
               name -> taken.stream().anyMatch(one -> one.test(name)),
-              detach);
+              detachedIds);
         });
   }
 
@@ -826,12 +840,14 @@ public final class PartitionCommands {
             old.partition(), old.minBlock(), old.maxBlock(), 0, old.mutation(), old.days());
   }
 
-  public void attach(TableState table, PartitionId partition, Map<String, Literal> settings)
-      throws IOException {
+  /** Returns the new parts, each with the deduplication ids that it had at its DETACH. */
+  public Map<PartName, List<String>> attach(
+      TableState table, PartitionId partition, Map<String, Literal> settings) throws IOException {
+    Map<PartName, List<String>> ids = new LinkedHashMap<>();
     table.exclusively(
         () -> {
-          List<String> chosen =
-              attachable(table, partition, DetachedHistory.read(table.directory())::origin);
+          DetachedHistory history = DetachedHistory.read(table.directory());
+          List<String> chosen = attachable(table, partition, history::origin);
           // A user may have made detached/ itself, and a start needs it to finish the journal.
           table.directory().syncDirectory("");
           change(
@@ -839,10 +855,11 @@ public final class PartitionCommands {
               change -> {
                 PartIntake intake = new PartIntake(table, settings);
                 for (String directory : chosen) {
-                  change.attachDetached(table, intake, directory);
+                  ids.put(change.attachDetached(table, intake, directory), history.ids(directory));
                 }
               });
         });
+    return ids;
   }
 
   /** Files that are written together with adopted parts. */
