@@ -23,6 +23,7 @@ import io.coppice.parts.scan.VirtualColumns;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableDependencies;
+import io.coppice.parts.table.TableSettings;
 import io.coppice.parts.write.ColumnRewriter;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -290,8 +291,11 @@ record MutationPlan(
           && !TableDependencies.namesUser(column.expression().orElseThrow());
     }
 
+    /** A classic table keeps the former values, because it must write the bytes of 18.16. */
     private void refreshAll() {
-      table.storedColumns().forEach(column -> refresh(Expression.Identifier.of(column.name())));
+      if (table.settings().profile() != TableSettings.Profile.CLASSIC) {
+        table.storedColumns().forEach(column -> refresh(Expression.Identifier.of(column.name())));
+      }
     }
 
     /** Computes the aliases and unstored columns of an expression from what steps have changed. */
