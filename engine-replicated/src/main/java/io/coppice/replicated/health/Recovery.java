@@ -150,7 +150,7 @@ public final class Recovery {
       setAside(part, unexplained.contains(part));
     }
     registry.trust();
-    DroppedIds.deleteIfTrusted(tenure.session(), replica.paths());
+    DroppedIds.deleteAtStart(tenure.session(), replica.paths());
     for (PartName part :
         Replica.partNames(tenure.session().children(replica.paths().quorumFailed()))) {
       if (active(part)) {

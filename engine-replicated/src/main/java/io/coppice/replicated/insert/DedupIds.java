@@ -247,7 +247,7 @@ public final class DedupIds {
     return found.changes().isEmpty() || found.versions().size() > 1
         ? Optional.empty()
         : Optional.of(
-            found.guarded(DroppedIds.adding(tenure.session(), tenure.paths(), origins), 0));
+            found.guarded(DroppedIds.noting(tenure.session(), tenure.paths(), origins, true), 0));
   }
 
   /**
@@ -275,8 +275,7 @@ public final class DedupIds {
     }
     List<Op> notes = new ArrayList<>();
     for (TablePaths table : found.versions().keySet()) {
-      DroppedIds.delete(tenure.session(), table); // if there were any, the guard asks for a retry
-      notes.add(DroppedIds.noting(table, origins));
+      notes.addAll(DroppedIds.noting(tenure.session(), table, origins, false));
     }
     return Optional.of(found.guarded(notes, 0));
   }

@@ -34,7 +34,7 @@ import java.util.stream.Stream;
  *
  * <pre>
  *   coppice dropped ids 1
- *   for each part or range, a line: its name, a tab, and a zxid
+ *   for each part or range, a line: its name, a tab, a plus sign for a DETACH, and a zxid
  * </pre>
  *
  * <p>Only ids that are older than that zxid and than the znode are deleted. The ids of a part stay
@@ -55,29 +55,31 @@ public final class DroppedIds {
         .allMatch(peer -> peer.loader() || peer.mark().filter(ReplicaMark::droppedIds).isPresent());
   }
 
-  /** The operation that drops a table's ids of some parts. It must be {@link DedupIds#guarded}. */
-  static Op noting(TablePaths table, List<MovedParts.Origin> origins) {
-    return Op.create(
-        table.of(NODE), text(origins.stream().filter(one -> one.table().equals(table)).toList()));
-  }
+  /** A range whose ids are dropped if they are older than a zxid. */
+  private record Line(PartName range, long zxid, boolean detached) {}
 
-  /** The same for a DETACH, which leaves the lines of earlier ones as they are. */
-  static List<Op> adding(Coordinator session, TablePaths table, List<MovedParts.Origin> origins) {
+  /**
+   * The operations that drop a table's ids of some parts. They must be {@link DedupIds#guarded}.
+   */
+  static List<Op> noting(
+      Coordinator session, TablePaths table, List<MovedParts.Origin> origins, boolean detached) {
     Optional<Znode> note = session.get(table.of(NODE));
-    if (note.isEmpty()) {
-      return List.of(noting(table, origins));
+    List<Line> lines = new ArrayList<>(parse(table, note));
+    if (lines.size() > MAX_LINES) {
+      delete(session, table, any -> true); // the guard then asks for a retry
     }
-    List<MovedParts.Origin> all = new ArrayList<>(parse(table, note.get()));
-    if (all.size() > MAX_LINES) {
-      delete(session, table); // the guard then asks for a retry
-    }
-    all.addAll(origins);
-    return List.of(Op.delete(table.of(NODE)), noting(table, all));
+    origins.stream()
+        .filter(one -> one.table().equals(table))
+        .forEach(one -> lines.add(new Line(one.part(), one.zxid(), detached)));
+    Op create = Op.create(table.of(NODE), text(lines));
+    return note.isEmpty() ? List.of(create) : List.of(Op.delete(table.of(NODE)), create);
   }
 
-  private static String text(List<MovedParts.Origin> origins) {
+  private static String text(List<Line> lines) {
     StringBuilder text = new StringBuilder(HEAD);
-    origins.forEach(one -> text.append(one.part().text() + "\t" + one.zxid() + "\n"));
+    lines.forEach(
+        one ->
+            text.append(one.range().text() + (one.detached() ? "\t+" : "\t") + one.zxid() + "\n"));
     return text.toString();
   }
 
@@ -91,8 +93,7 @@ public final class DroppedIds {
     List<Optional<Znode>> nodes =
         before.session().read(List.of(Read.data(drops), Read.data(table.of(NODE))));
     if (nodes.stream().anyMatch(Optional::isEmpty)
-        || parse(table, nodes.get(1).get()).stream()
-            .allMatch(one -> one.part().disjoint(detached))) {
+        || parse(table, nodes.get(1)).stream().allMatch(one -> one.range().disjoint(detached))) {
       return Optional.empty();
     }
     return Optional.of(
@@ -108,9 +109,9 @@ public final class DroppedIds {
   public static void deleteAfter(Tenure tenure, List<Op> committed) {
     try {
       for (Op op : committed) {
-        if (op.path().endsWith("/" + NODE)) {
+        if (op.kind() == Op.Kind.CREATE && op.path().endsWith("/" + NODE)) {
           String root = op.path().substring(0, op.path().length() - NODE.length() - 1);
-          delete(tenure.session(), new TablePaths(root));
+          delete(tenure.session(), new TablePaths(root), line -> !line.detached());
         }
       }
     } catch (EngineException e) {
@@ -140,14 +141,14 @@ public final class DroppedIds {
 
   /** Returns whether one of the found ids may be dropped. They must then be read again. */
   static boolean deleteAmong(Tenure tenure, Optional<Znode> note, Map<String, Znode> found) {
-    Predicate<MovedParts.Origin> met =
+    Predicate<Line> met =
         line ->
             found.entrySet().stream()
                 .anyMatch(
                     id ->
                         id.getValue().createdZxid() < line.zxid()
-                            && DedupIds.mayBeIn(id.getKey(), line.part().partition()));
-    if (note.isEmpty() || parse(tenure.paths(), note.get()).stream().noneMatch(met)) {
+                            && DedupIds.mayBeIn(id.getKey(), line.range().partition()));
+    if (parse(tenure.paths(), note).stream().noneMatch(met)) {
       return false;
     }
     delete(tenure.session(), tenure.paths(), met);
@@ -168,38 +169,34 @@ public final class DroppedIds {
     if (!left.isZero() && isKnownToAll(tenure.session(), tenure.paths())) {
       return Optional.of(left);
     }
-    delete(tenure.session(), tenure.paths());
+    delete(tenure.session(), tenure.paths(), any -> true);
     return Optional.empty();
   }
 
-  /** Deletes the dropped ids if a replica would trust them. 1 RTT if there are none. */
-  public static void deleteIfTrusted(Coordinator session, TablePaths table) {
-    if (session.get(table.of(NODE)).isPresent() && !isKnownToAll(session, table)) {
-      delete(session, table);
+  /**
+   * Deletes what a drop has left, and all that a replica would trust. 1 RTT if there is nothing.
+   */
+  public static void deleteAtStart(Coordinator session, TablePaths table) {
+    if (session.get(table.of(NODE)).isPresent()) {
+      boolean known = isKnownToAll(session, table);
+      delete(session, table, line -> !line.detached() || !known);
     }
   }
 
-  /** Deletes the dropped ids of a table. 1 RTT if there are none. */
-  static void delete(Coordinator session, TablePaths table) {
-    delete(session, table, any -> true);
-  }
-
-  private static void delete(
-      Coordinator session, TablePaths table, Predicate<MovedParts.Origin> chosen) {
+  private static void delete(Coordinator session, TablePaths table, Predicate<Line> chosen) {
     String path = table.of(NODE);
     for (int attempt = 0; attempt < Znodes.MOST_ATTEMPTS; attempt++) {
       Optional<Znode> note = session.get(path);
-      Map<Boolean, List<MovedParts.Origin>> lines =
-          note.stream()
-              .flatMap(one -> parse(table, one).stream())
-              .collect(Collectors.partitioningBy(chosen));
+      Map<Boolean, List<Line>> lines =
+          parse(table, note).stream().collect(Collectors.partitioningBy(chosen));
       if (lines.get(true).isEmpty()) {
         return;
       }
       List<MovedParts.Origin> attached = MovedParts.all(session, table);
       DedupIds.Found found =
           DedupIds.findDropped(
-              session, lines.get(true).stream().flatMap(line -> without(line, attached)).toList());
+              session,
+              lines.get(true).stream().flatMap(line -> without(table, line, attached)).toList());
       // The guard fails if another drop replaces the znode after this look.
       if (session.get(path).map(Znode::modifiedZxid).equals(note.map(Znode::modifiedZxid))) {
         List<Op> ops = new ArrayList<>(found.changes());
@@ -213,24 +210,24 @@ public final class DroppedIds {
 
   /** The blocks of a line that have not been attached since. */
   private static Stream<MovedParts.Origin> without(
-      MovedParts.Origin line, List<MovedParts.Origin> records) {
-    PartName range = line.part();
+      TablePaths table, Line line, List<MovedParts.Origin> records) {
+    PartName range = line.range();
     List<PartName> back =
         records.stream()
-            .filter(one -> one.table().equals(line.table()) && one.zxid() > line.zxid())
+            .filter(one -> one.table().equals(table) && one.zxid() > line.zxid())
             .map(MovedParts.Origin::part)
             .filter(part -> !part.disjoint(range))
             .sorted(Comparator.comparingLong(PartName::minBlock))
             .toList();
-    if (back.isEmpty()) {
-      return Stream.of(line);
+    if (back.isEmpty() || !line.detached()) {
+      return Stream.of(new MovedParts.Origin(0, range, table, line.zxid()));
     }
     // A gap outside the range gets a zxid that no id precedes.
     return DedupIds.around(range.partition(), back).stream()
         .map(
             gap ->
                 gap.disjoint(range)
-                    ? new MovedParts.Origin(0, gap, line.table(), 0)
+                    ? new MovedParts.Origin(0, gap, table, 0)
                     : new MovedParts.Origin(
                         0,
                         new PartName(
@@ -238,28 +235,31 @@ public final class DroppedIds {
                             Math.max(gap.minBlock(), range.minBlock()),
                             Math.min(gap.maxBlock(), range.maxBlock()),
                             gap.level()),
-                        line.table(),
+                        table,
                         line.zxid()));
   }
 
-  private static List<MovedParts.Origin> parse(TablePaths table, Znode note) {
-    if (!note.text().startsWith(HEAD)) {
+  private static List<Line> parse(TablePaths table, Optional<Znode> note) {
+    if (note.isEmpty()) {
+      return List.of();
+    }
+    if (!note.get().text().startsWith(HEAD)) {
       throw EngineException.of(
           ErrorCode.UNKNOWN_FORMAT_VERSION,
           "%s is of a later release; start a replica of that release",
           table.of(NODE));
     }
-    return note.text()
+    return note.get()
+        .text()
         .lines()
         .skip(1)
         .map(line -> line.split("\t", 2))
         .map(
             fields ->
-                new MovedParts.Origin(
-                    0,
+                new Line(
                     PartName.parse(fields[0]),
-                    table,
-                    Math.min(note.createdZxid(), Long.parseLong(fields[1]))))
+                    Math.min(note.get().createdZxid(), Long.parseLong(fields[1])),
+                    fields[1].startsWith("+")))
         .toList();
   }
 }

@@ -211,9 +211,7 @@ public final class Partitions {
         return Optional.empty();
       }
       locks.usedAll();
-      if (suspended.isEmpty()) {
-        DroppedIds.deleteAfter(tenure, ops);
-      }
+      DroppedIds.deleteAfter(tenure, ops);
       tenure.log().wake();
       return Optional.of(
           IntStream.range(first, ops.size())
@@ -299,9 +297,7 @@ public final class Partitions {
               }
               Optional<Waiting.Logged> logged =
                   predicate.commit(tenure, ops, List.of(new Action.DropRange(part, detach)));
-              if (logged.isPresent() && suspended.isEmpty()) {
-                DroppedIds.deleteAfter(tenure, ops);
-              }
+              logged.ifPresent(any -> DroppedIds.deleteAfter(tenure, ops));
               return logged;
             })
         .ifPresent(new Waiting(tenures, awaited)::forEntry);

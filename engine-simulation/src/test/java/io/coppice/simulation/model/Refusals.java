@@ -48,6 +48,9 @@ final class Refusals {
           lasting(
               "that the table lacks, and lacks \\w+ of the same type",
               "A fetched part does not say whether its column was renamed."),
+          lasting(
+              "can't fetch from \\S+, which has a different",
+              "A fetched part does not say which keys and indexes wrote it."),
           lasting("^TABLE_ALREADY_EXISTS ", "The table is attached."),
           lasting(
               "needs a DEFAULT for what is NULL", "A NULL would have no value in the new type."),
