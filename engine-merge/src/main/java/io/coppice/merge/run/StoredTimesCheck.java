@@ -35,6 +35,10 @@ final class StoredTimesCheck implements AutoCloseable {
   private Optional<MergeSource> source = Optional.empty();
   private int granule;
   private long latestSeconds;
+
+  /** Whether a row of the current item has the first of the stored times. */
+  private boolean hasFirst;
+
   private boolean stale;
 
   /** One rule in one part. */
@@ -91,7 +95,10 @@ final class StoredTimesCheck implements AutoCloseable {
         read(item);
       } else {
         // The rows whose values have expired are earlier than the stored times of a column.
-        stale = item.rule().kind() == TtlKind.COLUMN && latestSeconds < item.stored().last();
+        stale =
+            item.rule().kind() == TtlKind.COLUMN
+                && item.stored().last() != 0
+                && (latestSeconds != item.stored().last() || !hasFirst);
         left.remove();
         close();
       }
@@ -111,6 +118,7 @@ final class StoredTimesCheck implements AutoCloseable {
       for (int row = 0; row < seconds.length; row++) {
         if (seconds[row] != 0 && (concerned.isEmpty() || concerned.get().get(row))) {
           latestSeconds = Math.max(latestSeconds, seconds[row]);
+          hasFirst |= seconds[row] == first;
           stale |= ofRows && (first == 0 || seconds[row] < first);
         }
       }
@@ -126,6 +134,7 @@ final class StoredTimesCheck implements AutoCloseable {
   public void close() throws IOException {
     granule = 0;
     latestSeconds = 0;
+    hasFirst = false;
     Optional<MergeSource> open = source;
     source = Optional.empty();
     if (open.isPresent()) {

@@ -39,6 +39,9 @@ final class RollUpRules {
           "(?i)_?CAST|to(U?Int|Float|Decimal)\\d+|toString|round|floor|ceil|trunc|greatest|least"
               + "|ifNull|coalesce|assumeNotNull|arraySort|arrayDistinct");
 
+  private static final Pattern CONVERTING =
+      Pattern.compile("(?i)_?CAST|to(U?Int|Float|Decimal)\\d+|ifNull|coalesce|assumeNotNull");
+
   private static final Pattern ADDING = Pattern.compile("(?i)plus|add[a-z]+|date_?add");
 
   private RollUpRules() {}
@@ -106,9 +109,44 @@ final class RollUpRules {
       return call.arguments().stream().allMatch(one -> isRepeatable(one, column, group));
     }
     Expression first = call.arguments().get(0);
+    if (call.name().equals("arrayFlatten")) {
+      return first.bare().equals(FunctionCall.of("groupArray", Identifier.of(column)));
+    }
+    if (isWeightedMean(call, column, group)) {
+      return true;
+    }
     return is(CHOOSING, call)
         ? keeps(first, column) || isUnchanged(first, call, group)
-        : is(COMBINING, call) && (isColumn(first, column) || isAssigned(first, call, group));
+        : is(COMBINING, call) && (converts(first, column) || isAssigned(first, call, group));
+  }
+
+  /** Whether a call is the mean of a column, weighted by another that the rule sums. */
+  private static boolean isWeightedMean(FunctionCall call, String column, TtlAction.GroupBy group) {
+    Identifier value = Identifier.of(column);
+    return group.assignments().stream()
+        .anyMatch(
+            set -> {
+              Identifier weight = Identifier.of(set.column());
+              FunctionCall total = FunctionCall.of("sum", weight);
+              return set.expression().bare().equals(total)
+                  && (call.equals(FunctionCall.of("avgWeighted", value, weight))
+                      || call.equals(quotient(value, weight, total))
+                      || call.equals(quotient(weight, value, total)));
+            });
+  }
+
+  private static FunctionCall quotient(Expression one, Expression other, Expression total) {
+    return FunctionCall.operator(
+        "divide", FunctionCall.of("sum", FunctionCall.operator("multiply", one, other)), total);
+  }
+
+  /** Whether an expression is a column, perhaps in another type or with a value for NULL. */
+  private static boolean converts(Expression value, String column) {
+    return value.bare() instanceof FunctionCall call
+        ? is(CONVERTING, call)
+            && !call.arguments().isEmpty()
+            && converts(call.arguments().get(0), column)
+        : isColumn(value, column);
   }
 
   /** Whether an expression is a column, perhaps rounded. */
