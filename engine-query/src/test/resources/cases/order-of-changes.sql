@@ -99,3 +99,96 @@ SELECT k, x, y FROM t;
 -- expect:
 -- 1	0	4
 -- 3	6	16
+
+-- case subquery_of_unnamed_columns: a subquery also waits for the columns that its text does not name
+CREATE TABLE t (k Int32, paid UInt8) ENGINE = MergeTree ORDER BY k;
+CREATE TABLE u (k Int32) ENGINE = MergeTree ORDER BY k;
+INSERT INTO t VALUES (1, 0), (2, 0);
+INSERT INTO u VALUES (1), (2);
+SYSTEM STOP MERGES t;
+ALTER TABLE t UPDATE paid = 1 WHERE k = 1 SETTINGS mutations_sync = 0;
+DELETE FROM u WHERE (k, 0) IN (t);
+DELETE FROM u WHERE in((k, 0), t);
+SET additional_table_filters = {'t': 'paid = 0'};
+DELETE FROM u WHERE k IN (SELECT k FROM t);
+SYSTEM START MERGES t;
+DELETE FROM u WHERE k IN (SELECT k FROM t);
+SELECT k FROM u;
+-- expect:
+-- error 36
+-- error 36
+-- error 36
+-- 1
+
+-- case subquery_after_a_pending_ttl: a subquery does not see the rows that an earlier MODIFY TTL removes
+CREATE TABLE t (k Int32, d Date) ENGINE = MergeTree ORDER BY k;
+CREATE TABLE u (k Int32) ENGINE = MergeTree ORDER BY k;
+INSERT INTO t VALUES (1, '2000-01-01'), (2, '2100-01-01');
+INSERT INTO u VALUES (1), (2);
+SYSTEM STOP MERGES t;
+ALTER TABLE t MODIFY TTL d SETTINGS alter_sync = 0, mutations_sync = 0;
+DELETE FROM u WHERE k IN (SELECT k FROM t);
+SYSTEM START MERGES t;
+DELETE FROM u WHERE k IN (SELECT k FROM t);
+SELECT k FROM u;
+-- expect:
+-- error 36
+-- 1
+
+-- case wrong_command_with_a_subquery: the commands ahead of it do not run
+CREATE TABLE t (k Int32, x Int32) ENGINE = MergeTree ORDER BY k;
+INSERT INTO t VALUES (1, 1), (2, 2);
+ALTER TABLE t DELETE WHERE k = 1, DELETE WHERE k IN (SELECT nothing FROM t);
+ALTER TABLE t DELETE WHERE k = 1, DELETE WHERE nothing IN (SELECT k FROM t);
+ALTER TABLE t DELETE WHERE k = 1, UPDATE k = 3 WHERE k IN (SELECT k FROM t);
+ALTER TABLE t DELETE WHERE k = 1, DELETE WHERE k IN (SELECT k FROM t), ADD COLUMN x Int8;
+SELECT count() FROM t;
+ALTER TABLE t DELETE WHERE k = 1, UPDATE x = (SELECT k + 5 FROM t) WHERE 1;
+SELECT * FROM t;
+-- expect:
+-- error 47
+-- error 47
+-- error 420
+-- error 15
+-- 2
+-- 2	7
+
+-- case independent_commands: they need not wait for each other, so merges may be stopped
+CREATE TABLE t (k Int32, x Int32 COMMENT 'c', y Int32) ENGINE = MergeTree ORDER BY k;
+INSERT INTO t VALUES (1, 1, 1);
+SYSTEM STOP MERGES t;
+SET mutations_sync = 0;
+ALTER TABLE t UPDATE x = 5 WHERE 1, UPDATE y = 3 WHERE k IN (SELECT k FROM t);
+ALTER TABLE t UPDATE x = x + 1 WHERE 1, MODIFY COLUMN x REMOVE COMMENT;
+SYSTEM START MERGES t;
+ALTER TABLE t DELETE WHERE 0 SETTINGS mutations_sync = 1;
+SELECT * FROM t;
+-- expect:
+-- 1	6	3
+
+-- case ttl_of_another_column: a merge applies a column's new TTL, though its last time is later
+CREATE TABLE t (k Int32, d Date, e Date, n Int32 TTL d) ENGINE = MergeTree ORDER BY k;
+INSERT INTO t VALUES (1, '2090-01-01', '2000-01-01', 1), (2, '2090-01-01', '2100-01-01', 2);
+ALTER TABLE t MODIFY COLUMN n TTL e SETTINGS materialize_ttl_after_modify = 0;
+OPTIMIZE TABLE t FINAL;
+SELECT n FROM t ORDER BY k;
+-- expect:
+-- 0
+-- 2
+
+-- case roll_up_that_can_repeat: a weighted mean, a converted sum and joined arrays are accepted
+CREATE TABLE t (k Int32, d Date, n UInt64, x Float64, a Array(Int8)) ENGINE = MergeTree ORDER BY k;
+ALTER TABLE t MODIFY TTL d GROUP BY k SET x = avgWeighted(x, n);
+ALTER TABLE t MODIFY TTL d GROUP BY k SET x = sum(least(x, 9));
+ALTER TABLE t MODIFY TTL d GROUP BY k SET x = sum(ifNull(x, 0));
+ALTER TABLE t MODIFY TTL d GROUP BY k SET x = avgWeighted(x, n), n = sum(n);
+ALTER TABLE t MODIFY TTL d GROUP BY k SET x = sum(x * n) / sum(n), n = sum(n), a = arrayFlatten(groupArray(a));
+INSERT INTO t VALUES (1, '2000-01-01', 1, 1, [1]), (1, '2000-01-01', 1, 2, [2]);
+OPTIMIZE TABLE t FINAL;
+INSERT INTO t VALUES (1, '2000-01-01', 1, 6, [3]);
+OPTIMIZE TABLE t FINAL;
+SELECT n, x, arraySort(a) FROM t;
+-- expect:
+-- error 450
+-- error 450
+-- 3	3	[1,2,3]

@@ -243,6 +243,11 @@ public final class DdlQueue {
     }
 
     @Override
+    public void checkNames(Alter alter) {
+      find(alter.table()).ifPresent(table -> table.storage().checkNames(alter));
+    }
+
+    @Override
     public Optional<String> partitionOf(TableName name, Alter.Command command) {
       PartitionId partition =
           TableMutations.partition(command).orElseGet(() -> DdlStatements.partition(command));

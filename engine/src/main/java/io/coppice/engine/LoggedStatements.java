@@ -294,6 +294,11 @@ public final class LoggedStatements {
     }
   }
 
+  /** Lets this replica run the log of a database, as {@link #submit} does first. */
+  public void catchUp(String database, Map<String, Literal> settings) {
+    databases.replica(database).prepare(limit(settings));
+  }
+
   /**
    * Makes an entry of each step of an ALTER, because a replica must be able to repeat or skip a
    * whole entry. Commands on partitions are for one shard, so a mix with them stays refused.
@@ -318,8 +323,9 @@ public final class LoggedStatements {
     all.putAll(alter.settings());
     List<Alter> alters = pieces.stream().map(Alter.class::cast).toList();
     RowPlaces.checkSteps(alters, all);
-    table.ifPresent(
-        one -> one.storage().definitionAfter(new Alter(alter.table(), alter.commands(), all)));
+    Alter whole = new Alter(alter.table(), alter.commands(), all);
+    table.ifPresent(one -> one.storage().checkNames(whole));
+    table.ifPresent(one -> one.storage().definitionAfter(whole));
     AlterSteps steps = new AlterSteps(alter.table());
     alters.forEach(one -> steps.add(one.commands(), () -> log.accept(one)));
     try {
@@ -345,10 +351,14 @@ public final class LoggedStatements {
   }
 
   private static Duration limit(Sender sender) {
+    return limit(sender.settings());
+  }
+
+  private static Duration limit(Map<String, Literal> settings) {
     return Duration.ofSeconds(
         Math.min(
             Integer.MAX_VALUE,
-            ClusterKeys.DATABASE_REPLICATED_INITIAL_QUERY_TIMEOUT_SEC.in(sender.settings())));
+            ClusterKeys.DATABASE_REPLICATED_INITIAL_QUERY_TIMEOUT_SEC.in(settings)));
   }
 
   private static DdlEntry entry(Sender sender) {

@@ -1,5 +1,6 @@
 package io.coppice.distributed.ddl;
 
+import io.coppice.base.check.Internal;
 import io.coppice.coordination.Ensemble;
 import io.coppice.distributed.cluster.Cluster;
 import io.coppice.language.expression.Literal;
@@ -46,6 +47,10 @@ public interface DdlHost {
   default UnaryOperator<Alter> followingParts(TableName table) {
     return UnaryOperator.identity();
   }
+
+  /** Refuses an ALTER of several steps that names a wrong column, before any takes effect. */
+  @Internal
+  default void checkNames(Alter alter) {}
 
   /** The id of the only partition that a command is about; empty if that is not sure. */
   default Optional<String> partitionOf(TableName table, Alter.Command command) {

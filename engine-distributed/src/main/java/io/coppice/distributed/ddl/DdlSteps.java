@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.IntFunction;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 
@@ -186,7 +187,12 @@ final class DdlSteps {
             ? HostStatus.OK
             : oncePerShard(session, task, table.get(), shared, shared.size() < steps.size());
     List<Statement> unawaited = new ArrayList<>();
-    for (DdlStatements.Step step : DdlStatements.numbered(steps, replicated, host::changesRows)) {
+    List<DdlStatements.Step> numbered =
+        DdlStatements.numbered(steps, replicated, host::changesRows);
+    if (shared.isEmpty() && steps.size() > 1 && hasNoReceipt(numbered)) {
+      result = wrongName(task).map(this::failed).orElse(result);
+    }
+    for (DdlStatements.Step step : numbered) {
       if (shared.contains(step.statement())) {
         unawaited.add(step.statement());
       } else if (result.code() == 0) {
@@ -194,6 +200,35 @@ final class DdlSteps {
       }
     }
     return result;
+  }
+
+  private boolean hasNoReceipt(List<DdlStatements.Step> steps) {
+    try {
+      for (DdlStatements.Step step : steps) {
+        if (hasReceipt(step)) {
+          return false;
+        }
+      }
+      return true;
+    } catch (IOException e) {
+      return false; // the step reports it
+    }
+  }
+
+  private boolean hasReceipt(DdlStatements.Step step) throws IOException {
+    return receipts.has(receiptPrefix + step.number())
+        || receipts.has(receiptPrefix + step.whole());
+  }
+
+  /** The error that a later step of an ALTER would meet. No step may have run yet. */
+  private Optional<EngineException> wrongName(Work task) {
+    if (!(task.statement() instanceof Alter alter)) {
+      return Optional.empty();
+    }
+    Map<String, Literal> settings = task.entry().settingsOfHost();
+    settings.putAll(alter.settings());
+    TableName table = alter.table().in(task.database());
+    return failure(() -> host.checkNames(new Alter(table, alter.commands(), settings)));
   }
 
   /** Lets earlier steps reach this host's files before FREEZE or DROP DETACHED uses them. */
@@ -251,7 +286,7 @@ final class DdlSteps {
     Statement step = numbered.statement();
     String receipt = receiptPrefix + numbered.number();
     try {
-      if (receipts.has(receipt) || receipts.has(receiptPrefix + numbered.whole())) {
+      if (hasReceipt(numbered)) {
         unawaited.add(step);
         return HostStatus.OK;
       }
@@ -398,12 +433,22 @@ final class DdlSteps {
     Ensemble ensemble = apart.map(DdlHost.Place::ensemble).orElse(context.ensemble());
     Coordinator marking = apart.isPresent() ? ensemble.session() : session;
     IntFunction<String> marksOf = i -> parent.isPresent() ? parent.get() + "/" + i : lock.marks(i);
-    for (DdlStatements.Step step : DdlStatements.numbered(steps, true, host::changesRows)) {
+    Predicate<DdlStatements.Step> open =
+        step ->
+            IntStream.of(step.number(), step.whole())
+                .distinct()
+                .allMatch(one -> marking.get(marksOf.apply(one) + CommitMarks.LAST).isEmpty());
+    List<DdlStatements.Step> numbered = DdlStatements.numbered(steps, true, host::changesRows);
+    if (steps.size() > 1 && numbered.stream().allMatch(open)) {
+      Optional<EngineException> wrong = wrongName(task);
+      if (wrong.isPresent()) {
+        return failed(wrong.get());
+      }
+    }
+    for (DdlStatements.Step step : numbered) {
       int i = step.number();
       String marks = marksOf.apply(i);
-      if (IntStream.of(i, step.whole())
-          .distinct()
-          .allMatch(one -> marking.get(marksOf.apply(one) + CommitMarks.LAST).isEmpty())) {
+      if (open.test(step)) {
         Optional<EngineException> failure =
             failure(
                 () ->

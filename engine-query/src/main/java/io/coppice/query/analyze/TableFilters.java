@@ -29,7 +29,7 @@ import java.util.function.Predicate;
 public final class TableFilters {
   private TableFilters() {}
 
-  static boolean isEmpty(Context context) {
+  public static boolean isEmpty(Context context) {
     return TableFilterText.isEmpty(QueryKeys.ADDITIONAL_TABLE_FILTERS.in(context.settings()));
   }
 

@@ -1,20 +1,30 @@
 package io.coppice.query.resolve;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.ddl.DdlStatements;
+import io.coppice.engine.Table;
 import io.coppice.engine.alter.Footprint;
 import io.coppice.engine.mergetree.AbstractMergeTreeStorage;
 import io.coppice.engine.view.TableVersion;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.rewrite.NameScope;
+import io.coppice.language.rewrite.QueryRewriter;
+import io.coppice.language.rewrite.StatementRewriter;
 import io.coppice.language.setting.ChangeKeys;
+import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.DeleteRows;
 import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.statement.UpdateRows;
+import io.coppice.parts.expression.Functions;
+import io.coppice.parts.function.FunctionDeclaration.Trait;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDependencies;
 import io.coppice.query.analyze.ExpectedTables;
+import io.coppice.query.analyze.TableFilters;
 import io.coppice.query.context.Context;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -23,6 +33,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
@@ -31,6 +42,12 @@ import java.util.stream.Collectors;
  * good. Stateless.
  */
 public final class EarlierChanges {
+  private static final Pattern UNNAMED_COLUMNS =
+      Pattern.compile("(?i)\\*|COLUMNS\\(|\\b(FINAL|NATURAL)\\b|\\bAS \\w+ ?\\(");
+
+  private static final Set<ErrorCode> UNKNOWN_NAMES =
+      Set.of(ErrorCode.UNKNOWN_IDENTIFIER, ErrorCode.UNKNOWN_TABLE, ErrorCode.UNKNOWN_FUNCTION);
+
   private EarlierChanges() {}
 
   /**
@@ -54,7 +71,8 @@ public final class EarlierChanges {
         if (!inTransaction) {
           storage.awaitParts(context.settings());
         }
-        if (storage.awaitMutations(changesResult(statement, table, read), context.settings())
+        if (storage.awaitMutations(
+                changesResult(context, statement, table, read), context.settings())
             && inTransaction) {
           throw EngineException.of(
               ErrorCode.SERIALIZATION_ERROR,
@@ -76,28 +94,68 @@ public final class EarlierChanges {
     return ExpectedTables.in(context.engine().snapshots().catalog(), context, statement);
   }
 
-  /** A column counts if the statement's text has its name, or may read it under another. */
+  /** Tells the mutations that change what the subqueries of a statement read of a table. */
   private static Predicate<Footprint> changesResult(
-      Statement statement, TableVersion table, List<TableVersion> read) {
+      Context context, Statement statement, TableVersion table, List<TableVersion> read) {
     String text = statement.text();
     if (text.matches("(?s).*\\b_(part|block)_?.*")) {
       return any -> true; // each mutation renames the parts
     }
     boolean all =
-        text.matches("(?s).*(\\*|COLUMNS\\(|\\bFINAL\\b|IN (?!\\()).*")
-            || !read.stream().allMatch(one -> one.storage() instanceof AbstractMergeTreeStorage);
+        readsUnnamedColumns(context, statement)
+            || read.stream()
+                .anyMatch(
+                    one ->
+                        !(one.storage() instanceof AbstractMergeTreeStorage)
+                            || (!context.access().readsAll()
+                                && context
+                                    .access()
+                                    .rowFilter(context.accessPath(one.name()))
+                                    .isPresent()));
     Set<String> named =
         table.columns().stream()
             .map(ColumnDefinition::name)
             .filter(name -> all || text.contains(name) || !name.matches("\\w+"))
             .collect(Collectors.toSet());
     Set<String> inputs = TableDependencies.of(table.definition()).closure(named, any -> true);
-    return change -> change.removesRows() || !Collections.disjoint(change.writes(), inputs);
+    Predicate<Footprint> changes =
+        change ->
+            change.removesRows()
+                || change.combinesRows()
+                || !Collections.disjoint(change.writes(), inputs);
+    Footprint ttl = Footprint.ofTtl(table.definition());
+    return changes.or(change -> (change.appliesTtl() || change.affects(ttl)) && changes.test(ttl));
+  }
+
+  /** Whether a statement may read columns whose names are not in its text. */
+  private static boolean readsUnnamedColumns(Context context, Statement statement) {
+    List<Expression> sets = new ArrayList<>();
+    QueryRewriter finder =
+        new QueryRewriter() {
+          @Override
+          public Expression expression(Expression expression, NameScope scope) {
+            if (expression instanceof Expression.FunctionCall call
+                && Functions.has(call.name(), Trait.TAKES_SET)) {
+              call.arguments().stream().skip(1).map(Expression::bare).forEach(sets::add);
+            }
+            return super.expression(expression, scope);
+          }
+        };
+    new StatementRewriter() {
+      @Override
+      protected Expression expression(Expression expression) {
+        return finder.expression(expression, NameScope.of(source -> Optional.empty()));
+      }
+    }.statement(statement);
+    return UNNAMED_COLUMNS.matcher(statement.text()).find()
+        || sets.stream().anyMatch(Expression.Identifier.class::isInstance)
+        || QueryKeys.FINAL.in(context.settings())
+        || !TableFilters.isEmpty(context);
   }
 
   /**
-   * An ALTER as statements, of which each subquery that reads the altered table begins a new one.
-   * So does a change of a column that the ALTER renames.
+   * An ALTER as statements. Each subquery that reads the altered table begins a new one. So does a
+   * change of a column that the ALTER renames.
    *
    * @throws EngineException BAD_ARGUMENTS if it would wait for ever for a mutation of its own
    */
@@ -106,25 +164,8 @@ public final class EarlierChanges {
     List<Alter> pieces = new ArrayList<>();
     List<Alter.Command> commands = new ArrayList<>();
     for (Alter.Command command : alter.commands()) {
-      Optional<TableVersion> own =
-          commands.isEmpty() || !readsRows(command)
-              ? Optional.empty()
-              : read(context, new Alter(name, List.of(command), alter.settings())).stream()
-                  .filter(table -> table.name().equals(name))
-                  .findFirst();
-      if (own.isPresent()) {
-        if (context.snapshot().transaction().isEmpty()
-            && own.get().storage() instanceof AbstractMergeTreeStorage storage
-            && storage.merges().stopped()
-            && Footprint.of(commands, storage.definition()).changesRows()) {
-          throw EngineException.of(
-              ErrorCode.BAD_ARGUMENTS,
-              "table %s: a subquery must wait for the commands ahead of it, but merges are stopped; run SYSTEM START MERGES",
-              name.text());
-        }
-      }
-      // A MergeTree table divides such commands by itself, and checks them first.
-      if (own.isPresent()
+      // A MergeTree table divides after a rename by itself.
+      if (looksBack(context, new Alter(name, List.of(command), alter.settings()), commands)
           || (DdlStatements.followsRename(commands, command)
               && context.engine().findTable(name).isEmpty())) {
         pieces.add(new Alter(alter.table(), commands, alter.settings()));
@@ -134,5 +175,55 @@ public final class EarlierChanges {
     }
     pieces.add(new Alter(alter.table(), commands, alter.settings()));
     return pieces;
+  }
+
+  /** Whether an ALTER of one command reads its own table after some commands. */
+  private static boolean looksBack(Context context, Alter alter, List<Alter.Command> ahead) {
+    if (ahead.isEmpty() || !readsRows(alter.commands().get(0))) {
+      return false;
+    }
+    List<TableVersion> read = read(context, alter);
+    Optional<TableVersion> own =
+        read.stream().filter(table -> table.name().equals(alter.table())).findFirst();
+    if (own.isPresent()
+        && context.snapshot().transaction().isEmpty()
+        && own.get().storage() instanceof AbstractMergeTreeStorage storage
+        && storage.merges().stopped()
+        && Footprint.of(ahead, storage.definition()).changesRows()
+        && changesResult(context, alter, own.get(), read)
+            .test(Footprint.of(ahead, storage.definition()))) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS,
+          "table %s: a subquery must wait for the commands ahead of it, but merges are stopped; run SYSTEM START MERGES",
+          alter.table().text());
+    }
+    return own.isPresent();
+  }
+
+  /** Refuses a divided ALTER that has a wrong name in a later piece, before the first one runs. */
+  public static void checkAhead(Context context, Alter alter, List<Alter> pieces) {
+    TableName name = alter.table().in(context.database());
+    Optional<Table> table = context.engine().findTable(name);
+    if (table.isEmpty()) {
+      return;
+    }
+    AbstractMergeTreeStorage storage = table.get().storage();
+    storage.checkNames(new Alter(name, alter.commands(), context.settings()));
+    // The later subqueries can only be tried under the present definition.
+    List<Alter.Command> tried =
+        alter.commands().stream()
+            .takeWhile(EarlierChanges::readsRows)
+            .skip(pieces.get(0).commands().size())
+            .toList();
+    try {
+      storage.checkRows(
+          storage.definition(),
+          MutationResolver.of(context, new Alter(name, tried, context.settings())).commands());
+    } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
+      if (UNKNOWN_NAMES.contains(e.code())) {
+        throw e; // other errors may come from rows that the earlier pieces change
+      }
+    }
   }
 }

@@ -208,6 +208,12 @@ public record Execution(
     if (pieces.size() == 1) {
       return dispatch(alter, logged);
     }
+    if (logged) {
+      String database = alter.table().database().orElse(context.database());
+      context.engine().ddl().databases().statements().catchUp(database, context.settings());
+      context.snapshot().release();
+    }
+    EarlierChanges.checkAhead(context, alter, pieces);
     AlterSteps steps = new AlterSteps(alter.table());
     for (Alter piece : pieces) {
       steps.add(

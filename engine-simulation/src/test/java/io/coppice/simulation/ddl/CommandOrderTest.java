@@ -1,7 +1,9 @@
 package io.coppice.simulation.ddl;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.simulation.SimReplica;
 import java.util.List;
@@ -26,6 +28,7 @@ class CommandOrderTest {
           "RENAME COLUMN x TO y, MODIFY COLUMN y String, UPDATE y = y || 'a' WHERE 1 => 1 1a 7, 2 2a 8",
           "MODIFY COLUMN x String, RENAME COLUMN x TO y, UPDATE y = y || 'a' WHERE 1 => 1 1a 7, 2 2a 8",
           "RENAME COLUMN x TO w, RENAME COLUMN z TO x, RENAME COLUMN w TO z, DELETE WHERE x = 7 => 2 2 8",
+          "(MODIFY TTL toDate('2000-01-01') + k WHERE x = 1), (UPDATE x = 0 WHERE 1) => 2 0 8",
           "CLEAR COLUMN x, RENAME COLUMN x TO y => 1 0 7, 2 0 8",
           "DELETE WHERE k = 2, UPDATE x = 4 WHERE 1, ADD COLUMN y Int32 DEFAULT x * 2 => 1 4 7 8",
           "UPDATE x = 0 WHERE k = 1, DELETE WHERE k IN (SELECT k FROM %s WHERE x = 0) => 2 2 8");
@@ -95,7 +98,7 @@ class CommandOrderTest {
   }
 
   @Test
-  void aWrongLaterCommandOfTheDefinitionChangesNothing() {
+  void aWrongLaterCommandChangesNothing() {
     try (DatabaseWorld db = new DatabaseWorld(1, "")) {
       db.sql(
           db.a,
@@ -105,7 +108,33 @@ class CommandOrderTest {
           db.a,
           ErrorCode.DUPLICATE_COLUMN,
           "ALTER TABLE t DELETE WHERE 1, RENAME COLUMN x TO y, MODIFY COLUMN y Int64, ADD COLUMN z Int8");
+      db.refused(
+          db.a,
+          ErrorCode.NO_SUCH_COLUMN_IN_TABLE,
+          "ALTER TABLE t DELETE WHERE 1, ADD COLUMN y Int8, UPDATE w = 1 WHERE 1");
+      db.refused(
+          db.a,
+          ErrorCode.CANNOT_UPDATE_COLUMN,
+          "ALTER TABLE t DELETE WHERE 1, UPDATE k = (SELECT max(x) FROM t) WHERE 1");
       assertThat(db.sql(db.a, "SELECT sum(x) FROM t")).containsExactly("3");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"MergeTree", DdlWorld.REPLICATED})
+  void onClusterAWrongLaterCommandChangesNothing(String engine) {
+    try (DdlWorld grid = new DdlWorld(1)) {
+      grid.sql(
+          grid.a,
+          "CREATE TABLE t ON CLUSTER grid %s ENGINE = %s ORDER BY k".formatted(COLUMNS, engine),
+          INSERT.formatted("t"));
+      for (String wrong : List.of("ADD COLUMN x Int8", "ADD COLUMN y Int8, UPDATE w = 1 WHERE 1")) {
+        assertThatThrownBy(
+                () -> grid.sql(grid.a, "ALTER TABLE t ON CLUSTER grid DELETE WHERE 1, " + wrong))
+            .isInstanceOf(EngineException.class);
+        grid.drain();
+        assertThat(grid.sql(grid.a, READ.formatted("t"))).containsExactly("1\t1\t7", "2\t2\t8");
+      }
     }
   }
 

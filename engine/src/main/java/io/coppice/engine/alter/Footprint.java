@@ -24,10 +24,15 @@ import java.util.function.Predicate;
  *     store them
  * @param writes the columns that get other values
  * @param combinesRows whether it computes one row from several, so that each value and row counts
+ * @param appliesTtl whether it has a MATERIALIZE TTL, whose effects are in {@link #ofTtl}
  */
 @Internal
 public record Footprint(
-    Set<String> reads, Set<String> writes, boolean removesRows, boolean combinesRows) {
+    Set<String> reads,
+    Set<String> writes,
+    boolean removesRows,
+    boolean combinesRows,
+    boolean appliesTtl) {
   public Footprint {
     reads = Set.copyOf(reads);
     writes = Set.copyOf(writes);
@@ -64,7 +69,12 @@ public record Footprint(
       writes.add(computed.name());
       computed.expression().ifPresent(read::add);
     }
-    return new Footprint(inputs(dependencies, dependencies.named(read)), writes, removes, false);
+    return new Footprint(
+        inputs(dependencies, dependencies.named(read)),
+        writes,
+        removes,
+        false,
+        commands.stream().anyMatch(Alter.MaterializeTtl.class::isInstance));
   }
 
   /** The footprint of carrying out the TTLs of a table. */
@@ -86,7 +96,7 @@ public record Footprint(
       reads.addAll(dependencies.ttlInputs(rule));
     }
     reads.addAll(writes); // an expired value becomes its default
-    return new Footprint(inputs(dependencies, reads), writes, removes, combines);
+    return new Footprint(inputs(dependencies, reads), writes, removes, combines, false);
   }
 
   /**
@@ -101,7 +111,7 @@ public record Footprint(
         reads.addAll(dependencies.named(column.expression().get()));
       }
     }
-    return new Footprint(inputs(dependencies, reads), Set.of(), false, false);
+    return new Footprint(inputs(dependencies, reads), Set.of(), false, false, false);
   }
 
   private static Set<String> inputs(TableDependencies dependencies, Set<String> columns) {

@@ -460,7 +460,10 @@ public final class RowRules {
       return clear.name();
     }
     if (command instanceof Alter.RemoveProperty remove) {
-      return remove.column();
+      return switch (remove.property()) {
+        case COMMENT, CODEC, SETTINGS -> "";
+        default -> remove.column();
+      };
     }
     return command instanceof Alter.ModifyColumn modify && mayChangeValues(modify.column())
         ? modify.column().name()

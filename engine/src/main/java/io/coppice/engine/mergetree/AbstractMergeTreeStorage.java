@@ -1,5 +1,6 @@
 package io.coppice.engine.mergetree;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.check.Internal;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
@@ -48,6 +49,7 @@ import io.coppice.engine.view.ManagedStorage;
 import io.coppice.engine.view.StorageContext;
 import io.coppice.engine.view.TableVersion;
 import io.coppice.engine.view.Tables;
+import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.setting.SettingKey;
@@ -92,6 +94,16 @@ import java.util.stream.Stream;
  */
 @Internal
 public abstract class AbstractMergeTreeStorage implements ManagedStorage, InsertPipeline.Target {
+  private static final Set<ErrorCode> WRONG_NAMES =
+      Set.of(
+          ErrorCode.DUPLICATE_COLUMN,
+          ErrorCode.NO_SUCH_COLUMN_IN_TABLE,
+          ErrorCode.NOT_FOUND_COLUMN_IN_BLOCK,
+          ErrorCode.ILLEGAL_COLUMN,
+          ErrorCode.CANNOT_UPDATE_COLUMN,
+          ErrorCode.ALTER_OF_COLUMN_IS_FORBIDDEN,
+          ErrorCode.READONLY_SETTING);
+
   protected final TableState table;
   protected final StorageContext context;
   protected final PartLog partLog;
@@ -569,6 +581,44 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
       steps.add(rows, () -> mutate(rows, alter.settings(), ChangeKeys.MUTATIONS_SYNC, changed));
     }
     steps.run();
+  }
+
+  /**
+   * Refuses an ALTER that names a wrong column or setting, for a caller that will run it in several
+   * statements. Those report all other errors. Expressions need not be resolved, and are not
+   * checked.
+   */
+  public void checkNames(Alter alter) {
+    List<Alter.Command> commands =
+        alter.commands().stream().map(AbstractMergeTreeStorage::withoutExpressions).toList();
+    try {
+      followDefinition();
+      new AlterOrder(table, create(), commands, alter.settings()).check();
+    } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
+      if (WRONG_NAMES.contains(e.code())) {
+        throw e;
+      }
+    }
+  }
+
+  /** Takes over the definition that other replicas have committed. */
+  protected void followDefinition() {}
+
+  private static Alter.Command withoutExpressions(Alter.Command command) {
+    Expression all = Literal.IntegerLiteral.of(1);
+    if (command instanceof Alter.Update update) {
+      return new Alter.Update(
+          update.assignments().stream()
+              .map(
+                  set ->
+                      new CreateTable.Assignment(
+                          set.column(), Expression.Identifier.of(set.column())))
+              .toList(),
+          Optional.empty(),
+          all);
+    }
+    return command instanceof Alter.Delete ? new Alter.Delete(Optional.empty(), all) : command;
   }
 
   /** The definition that an ALTER leaves. Throws if the table would refuse that definition. */

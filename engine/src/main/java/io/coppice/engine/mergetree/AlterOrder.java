@@ -6,6 +6,7 @@ import io.coppice.distributed.ddl.DdlStatements;
 import io.coppice.engine.Replication;
 import io.coppice.engine.alter.Alteration;
 import io.coppice.engine.alter.PendingDefaults;
+import io.coppice.engine.alter.PendingExpiry;
 import io.coppice.engine.alter.Recomputation;
 import io.coppice.engine.alter.RowRules;
 import io.coppice.engine.table.PartitionCommands;
@@ -18,6 +19,7 @@ import io.coppice.parts.table.TableDefinition;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * Keeps the commands of an ALTER in their order. One statement runs its commands on parts first,
@@ -35,11 +37,35 @@ record AlterOrder(
     for (int i = 1; i < count; i++) {
       if (DdlStatements.followsRename(commands.subList(0, i), commands.get(i))
           || mustWait(i)
+          || followsTtl(i)
           || (DdlStatements.carriesRows(commands.get(i)) && !ofDefinition(i).isEmpty())) {
         return i;
       }
     }
     return count;
+  }
+
+  /** Whether a mutation would share its pass with an earlier TTL, which a pass carries out last. */
+  private boolean followsTtl(int index) {
+    if (!RowRules.serves(commands.get(index))
+        || Replication.of(create)
+        || ofDefinition(index).stream()
+            .noneMatch(one -> PendingExpiry.isSetBy(one) || one instanceof Alter.MaterializeTtl)) {
+      return false;
+    }
+    return definitionBefore(index)
+        .filter(before -> PendingExpiry.isChangedBy(List.of(commands.get(index)), before))
+        .isPresent();
+  }
+
+  /** Empty if the commands ahead of an index give a valid definition only with the later ones. */
+  private Optional<TableDefinition> definitionBefore(int index) {
+    try {
+      return Optional.of(table.definition(after(index)));
+    } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
+      return Optional.empty();
+    }
   }
 
   /** Whether the command at an index changes what the mutations of the commands ahead of it use. */
@@ -67,13 +93,11 @@ record AlterOrder(
     if (ofRows(index).isEmpty() && ahead.stream().noneMatch(RowRules::waits)) {
       return false;
     }
-    TableDefinition before;
-    try {
-      before = table.definition(after(index));
-    } catch (EngineException e) {
-      Heap.rethrowIfFull(e);
-      return false; // the commands ahead give a valid definition only with the later ones
+    Optional<TableDefinition> known = definitionBefore(index);
+    if (known.isEmpty()) {
+      return false;
     }
+    TableDefinition before = known.get();
     earlier.addAll(Recomputation.of(table.definition(create), before, ahead));
     ahead.stream().filter(Alter.ClearElement.class::isInstance).forEach(earlier::add);
     earlier.addAll(ofRows(index));

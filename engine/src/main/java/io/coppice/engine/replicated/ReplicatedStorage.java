@@ -1390,6 +1390,11 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
   }
 
   @Override
+  protected void followDefinition() {
+    protocol.alters().follow();
+  }
+
+  @Override
   public void awaitParts(Map<String, Literal> settings) {
     flushOtherReplicas(settings);
     fetchForCheck(
