@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -226,17 +227,17 @@ class LateMutationsTest extends TwoReplicas {
 
   /** Regression: the restore cleared another column, or none. */
   @ParameterizedTest
-  @ValueSource(strings = {"RENAME COLUMN v TO y", "DROP COLUMN v; RENAME COLUMN w TO v"})
-  void aPlainTablesBackupTakesNoOvertakenClear(String later, @TempDir Path directory) {
+  @CsvSource({"RENAME COLUMN v TO y, 1 0 7", "DROP COLUMN v; RENAME COLUMN w TO v, 1 7"})
+  void aPlainTablesBackupHasAnOvertakenClear(String later, String row, @TempDir Path directory) {
     a.sql("CREATE TABLE u (x Int32, v Int32, w Int32) ENGINE = MergeTree ORDER BY x");
     a.sql("INSERT INTO u VALUES (1, 10, 7)");
     a.sql("SYSTEM STOP MERGES u");
     for (String command : ("CLEAR COLUMN v; " + later).split("; ", -1)) {
       a.sql("ALTER TABLE u " + command + " SETTINGS alter_sync = 0, mutations_sync = 0");
     }
-    refused(
-        ErrorCode.INCONSISTENT_METADATA_FOR_BACKUP,
-        () -> a.sql("BACKUP TABLE u TO " + place(directory)));
+    a.sql("BACKUP TABLE u TO " + place(directory));
+    a.sql("RESTORE TABLE u AS r FROM " + place(directory));
+    assertThat(a.sql("SELECT * FROM r")).containsExactly(row.replace(' ', '\t'));
   }
 
   private static String place(Path directory) {
