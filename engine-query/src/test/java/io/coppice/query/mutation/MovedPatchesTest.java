@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A lightweight UPDATE changes the rows that it names, also when parts move between tables. */
@@ -79,6 +80,42 @@ class MovedPatchesTest {
   private String store(String table) throws IOException {
     String uuid = texts("SELECT uuid FROM system.tables WHERE name = '" + table + "'").get(0);
     return "store/" + uuid.substring(0, 3) + "/" + uuid;
+  }
+
+  /** Regression: each command on parts failed, because it first wrote all patches. */
+  @Tag("extended")
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '"',
+      textBlock =
+          """
+          DROP PART 'all_1_1_0'            | 2:12 9:9
+          DETACH PART 'all_1_1_0'          | 2:12 9:9
+          DROP PARTITION tuple()           | 9:9
+          DETACH PARTITION tuple()         | 2:12 9:9
+          REPLACE PARTITION tuple() FROM e | 3:3 9:9
+          """)
+  void aDamagedPartWithAPatchCanBeRemoved(String command, String rows) throws IOException {
+    run(
+        "INSERT INTO t VALUES (1, 1)",
+        "INSERT INTO t VALUES (2, 2)",
+        "INSERT INTO e VALUES (3, 3)",
+        "UPDATE t SET v = v + 10 WHERE 1");
+    Path file = directory.resolve("data").resolve(store("t")).resolve("all_1_1_0/data.bin");
+    byte[] bytes = Files.readAllBytes(file);
+    bytes[0] ^= 1;
+    Files.write(file, bytes);
+    assertThatThrownBy(() -> run("ALTER TABLE t FREEZE")).hasMessageContaining("all_1_1_0");
+
+    run("ALTER TABLE t " + command, "INSERT INTO t VALUES (9, 9)");
+    for (String part :
+        texts("SELECT name FROM system.detached_parts WHERE name LIKE 'all_2_2_0%'")) {
+      run("ALTER TABLE t ATTACH PART '" + part + "'");
+    }
+    run("ALTER TABLE t FREEZE", "OPTIMIZE TABLE t FINAL");
+
+    assertThat(rows("t")).containsExactly(rows.split(" "));
   }
 
   @Test

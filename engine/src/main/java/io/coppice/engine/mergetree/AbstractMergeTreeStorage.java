@@ -230,7 +230,12 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
   public abstract boolean killMutation(MutationInfo mutation) throws IOException;
 
   /** Writes patch parts into their parts, before those go where patches do not follow. */
-  public void writePatches() throws IOException {}
+  public void writePatches() throws IOException {
+    writePatches(false);
+  }
+
+  /** The same, but a damaged part may keep its patches. */
+  void writePatches(boolean skipsDamaged) throws IOException {}
 
   /** Lets lightweight updates wait. Several tables are paused in the order of their UUIDs. */
   public StatementLock.Held pauseUpdates() {
@@ -792,8 +797,13 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
     // An update between these steps would stay behind when its part leaves the table.
     try (StatementLock.Held paused = source.pauseUpdates()) {
       List<Part> before = table.partSet().active();
-      writePatches();
-      source.writePatches();
+      // A damaged part must not stop the commands that remove or replace it.
+      writePatches(
+          !(command instanceof Alter.FreezePartition
+              || command instanceof Alter.MovePartitionToTable));
+      if (command instanceof Alter.ReplacePartition) {
+        source.writePatches();
+      }
       if (!partitionCommands.runOnFiles(table, command, settings)) {
         changeParts(commands.stream().map(one -> renamed(one, before)).toList(), settings);
       }

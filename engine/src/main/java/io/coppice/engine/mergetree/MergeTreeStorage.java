@@ -665,9 +665,9 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
   }
 
   @Override
-  public void writePatches() throws IOException {
+  void writePatches(boolean skipsDamaged) throws IOException {
     if (!table.readOnly()) {
-      mutating.writePatches();
+      mutating.writePatches(skipsDamaged);
     }
   }
 

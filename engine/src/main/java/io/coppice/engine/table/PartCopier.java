@@ -15,6 +15,7 @@ import io.coppice.merge.mutate.MutationOptions;
 import io.coppice.merge.mutate.MutationTask;
 import io.coppice.parts.expression.StoredObjects;
 import io.coppice.parts.expression.Surroundings;
+import io.coppice.parts.inspect.PartInspector;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.set.Part;
@@ -63,14 +64,42 @@ public final class PartCopier {
    * plain table writes its patches first; a replica cannot.
    */
   public void requireNoPatches(Part part) {
-    if (!Patches.of(part.name(), table.partSet().patchesOf(part.name().partition()), Long.MAX_VALUE)
-        .isEmpty()) {
+    if (hasPatches(part)) {
       throw EngineException.of(
           ErrorCode.SUPPORT_IS_DISABLED,
           "part %s of table %s has lightweight updates that are not written into it; run ALTER TABLE … APPLY PATCHES first",
           part.name(),
           table.name().text());
     }
+  }
+
+  /** The same for a DETACH, which is how an operator gets rid of a damaged part. */
+  void requireNoPatchesUnlessDamaged(Part part) {
+    if (hasPatches(part) && isDamaged(part)) {
+      System.getLogger(PartCopier.class.getName())
+          .log(
+              System.Logger.Level.WARNING,
+              "damaged part {0} is detached without its lightweight updates",
+              part.name());
+    } else {
+      requireNoPatches(part);
+    }
+  }
+
+  private boolean hasPatches(Part part) {
+    return !Patches.of(
+            part.name(), table.partSet().patchesOf(part.name().partition()), Long.MAX_VALUE)
+        .isEmpty();
+  }
+
+  private boolean isDamaged(Part part) {
+    String name = part.name().text();
+    return PartInspector.of(table.directory().within(name), name)
+        .granularityOf(table.definition())
+        .inspect(table.allocator(), Cancellation.current()::check)
+        .faults()
+        .stream()
+        .anyMatch(fault -> fault.code().kind() == ErrorCode.Kind.CORRUPTION);
   }
 
   /**

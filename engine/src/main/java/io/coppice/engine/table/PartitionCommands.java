@@ -197,7 +197,7 @@ public final class PartitionCommands {
 
     /** A copy goes to {@code detached/}. Returns its files. */
     Disk detach(TableState table, Part part) throws IOException {
-      new PartCopier(table).requireNoPatches(part);
+      new PartCopier(table).requireNoPatchesUnlessDamaged(part);
       PartSet.Clone clone = table.partSet().cloneToDetached(part);
       temporary.add(new Directory(table, clone.path()));
       if (!new PartCopier(table)

@@ -1035,14 +1035,19 @@ public final class TableMutations {
     }
   }
 
-  /** Writes the present patches into their parts. Those that come meanwhile may be left. */
-  public void writePatches() throws IOException {
+  /**
+   * Writes the present patches into their parts. Those that come meanwhile may be left.
+   *
+   * @param skipsDamaged whether a damaged part keeps its patches instead of causing an error
+   */
+  public void writePatches(boolean skipsDamaged) throws IOException {
     for (String partition : table.partSet().patchedPartitions()) {
-      writePatches(partition);
+      writePatches(partition, skipsDamaged);
     }
   }
 
-  private void writePatches(String partition) throws IOException {
+  private void writePatches(String partition, boolean skipsDamaged) throws IOException {
+    Set<PartName> damaged = new HashSet<>();
     int failures = 0;
     long last =
         table.partSet().patchesOf(partition).stream()
@@ -1057,7 +1062,10 @@ public final class TableMutations {
       for (Part active : table.partSet().activeIn(partition)) {
         PartName part = active.name();
         List<Part> patches = Patches.of(part, allPatches, Long.MAX_VALUE);
-        if (!patches.isEmpty() && part.dataVersion() < last && run.isEmpty()) {
+        if (!patches.isEmpty()
+            && part.dataVersion() < last
+            && run.isEmpty()
+            && !damaged.contains(part)) {
           List<Mutation> todo = mutations.due(part);
           patched.add(part);
           run =
@@ -1070,7 +1078,14 @@ public final class TableMutations {
         return;
       }
       if (run.isPresent()) {
-        pool.run(run.get());
+        try {
+          pool.run(run.get());
+        } catch (EngineException e) {
+          if (!skipsDamaged || e.code().kind() != ErrorCode.Kind.CORRUPTION) {
+            throw e;
+          }
+          damaged.add(patched.get(patched.size() - 1));
+        }
       } else if (merges.inUse().among(patched).isEmpty() && ++failures == MAX_ATTEMPTS) {
         throw EngineException.of(
             ErrorCode.ABORTED,
