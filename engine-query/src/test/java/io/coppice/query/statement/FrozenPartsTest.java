@@ -195,6 +195,37 @@ class FrozenPartsTest {
     assertThat(numbers("SELECT x FROM u")).hasSize(fits ? 2 : 0);
   }
 
+  /** Regression: the merged part of one table hid the parts of the other. */
+  @Test
+  void isHiddenOnlyByAPartOfItsOwnTable() throws IOException {
+    run("CREATE TABLE t" + COLUMNS + "ORDER BY k", "CREATE TABLE u AS t", ROWS, FREEZE);
+    copyTo("u");
+    run("CREATE OR REPLACE TABLE t AS u", "INSERT INTO t (k) VALUES (3)");
+    run("INSERT INTO t (k) VALUES (4)", "OPTIMIZE TABLE t FINAL", FREEZE);
+    copyTo("u");
+    run("ALTER TABLE u ATTACH PARTITION ALL");
+    assertThat(numbers("SELECT k FROM u ORDER BY k")).containsExactly(1, 2, 3, 4);
+
+    run("ALTER TABLE t UPDATE x = 1 WHERE 1", FREEZE);
+    copyTo("t");
+    run("TRUNCATE TABLE t", "ALTER TABLE t ATTACH PARTITION ALL");
+    assertThat(numbers("SELECT x FROM t")).containsExactly(1, 1);
+  }
+
+  @Test
+  void isFoldedByTheShorterKeyOfItsNewTable() throws IOException {
+    String columns = COLUMNS.replace("MergeTree", "ReplacingMergeTree");
+    run(
+        "CREATE TABLE t" + columns + "PRIMARY KEY k ORDER BY (k, x)",
+        "CREATE TABLE u" + columns + "ORDER BY k",
+        "INSERT INTO t VALUES (1, 1, 0), (1, 2, 0)",
+        "OPTIMIZE TABLE t FINAL",
+        FREEZE);
+    attachTo("u");
+    run("OPTIMIZE TABLE u FINAL SETTINGS optimize_skip_merged_partitions = 1");
+    assertThat(numbers("SELECT x FROM u")).containsExactly(2);
+  }
+
   @Test
   void isFoldedByTheRulesOfItsNewTable() throws IOException {
     run(

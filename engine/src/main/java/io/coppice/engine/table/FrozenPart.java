@@ -17,15 +17,19 @@ import java.util.stream.Collectors;
 
 /**
  * What a frozen part says of its table. It is the text of a {@link FrozenFile}, with a line for the
- * name, the position and each command. The definition follows after an empty line. Immutable.
+ * name, the origin, the position and each command. The definition follows after an empty line.
+ * Immutable.
  *
  * @param name the part's name at the FREEZE
+ * @param origin is equal for the tables that number their parts together
  * @param position that of the table's {@link DetachedHistory} at the FREEZE
  * @param pending the commands of ALTERs that the part had yet to follow
  * @param create the table's definition after those ALTERs
  */
-record FrozenPart(String name, String position, List<Command> pending, CreateTable create) {
-  static FrozenPart of(PartName name, String position, List<Command> pending, CreateTable create) {
+record FrozenPart(
+    String name, String origin, String position, List<Command> pending, CreateTable create) {
+  static FrozenPart of(
+      TableState table, PartName name, String position, List<Command> pending, CreateTable create) {
     Map<String, Literal> settings = new LinkedHashMap<>(create.settings());
     settings
         .keySet()
@@ -33,7 +37,10 @@ record FrozenPart(String name, String position, List<Command> pending, CreateTab
             List.of(
                 TableKeys.DISK.name(),
                 TableKeys.STORAGE_POLICY.name())); // another server lacks those
-    return new FrozenPart(name.text(), position, pending, create.with(settings));
+    String shared = table.hooks().sourceId();
+    // The tables of several shards can have one UUID, but each has its own log.
+    String origin = shared.isEmpty() ? position.substring(0, position.indexOf(' ')) : shared;
+    return new FrozenPart(name.text(), origin, position, pending, create.with(settings));
   }
 
   /** Empty if the part was not frozen, or by ClickHouse or an earlier release. */
@@ -47,7 +54,8 @@ record FrozenPart(String name, String position, List<Command> pending, CreateTab
     return new FrozenPart(
         lines[0],
         lines[1],
-        all.subList(2, blank).stream()
+        lines[2],
+        all.subList(3, blank).stream()
             .flatMap(line -> Parser.alterCommands(line).stream())
             .toList(),
         Parser.createTable(String.join("\n", all.subList(blank + 1, all.size()))));
@@ -57,6 +65,7 @@ record FrozenPart(String name, String position, List<Command> pending, CreateTab
     return String.join(
         "\n",
         name,
+        origin,
         position,
         DetachedHistory.texts(pending).stream()
             .map(line -> line + "\n")

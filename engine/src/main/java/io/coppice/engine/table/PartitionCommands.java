@@ -593,7 +593,11 @@ public final class PartitionCommands {
           if (!part.name().patch() && table.disks().of(part).disk().objects().isEmpty()) {
             FrozenPart record =
                 FrozenPart.of(
-                    part.name(), moment.position(), schema.changes(part), schema.entry().create());
+                    table,
+                    part.name(),
+                    moment.position(),
+                    schema.changes(part),
+                    schema.entry().create());
             FrozenFile.add(copy, record.text(), table.allocator());
           }
         };
@@ -759,9 +763,11 @@ public final class PartitionCommands {
     Map<String, Map<String, String>> byOrigin = new LinkedHashMap<>();
     for (String directory : detached(table, partition, false)) {
       String origin = origins.of(directory);
-      if (origin.isEmpty()
-          && table.directory().exists("detached/" + directory + "/" + FrozenFile.NAME)) {
-        origin = FrozenFile.NAME;
+      if (origin.isEmpty()) {
+        origin =
+            FrozenPart.read(table.directory().within("detached/" + directory))
+                .map(FrozenPart::origin)
+                .orElse("");
       }
       String name = detachedPart(table, directory).text();
       if (named || !origin.isEmpty() || directory.equals(name)) {
@@ -834,6 +840,7 @@ public final class PartitionCommands {
   static PartName copiedName(TableDefinition a, PartName old, TableDefinition b) {
     return b.kind() == MergingKind.PLAIN
             || (a.kind() == b.kind()
+                && a.sortingKey().size() <= b.sortingKey().size()
                 && texts(a.engineArguments()).equals(texts(b.engineArguments())))
         ? old
         : new PartName(

@@ -51,6 +51,11 @@ public interface ReplicaHooks {
   /** Hears that DROP DETACHED has deleted directories of this replica. */
   default void droppedDetached() {}
 
+  /** A text that all replicas of the table share; empty for a plain table. */
+  default String sourceId() {
+    return "";
+  }
+
   /** Reports a part that looks damaged. */
   default void damaged(PartName part) {}
 }
