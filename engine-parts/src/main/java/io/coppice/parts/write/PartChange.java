@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /**
  * What the commands of a mutation make of a part's columns and files: found out command by command,
@@ -51,10 +52,42 @@ public record PartChange(
    * @param oldName in the part that is there
    * @param stored its type there
    * @param wanted the type that it is to have
+   * @param between the types that earlier conversions give it, in their order
    */
-  public record Column(String oldName, DataType stored, DataType wanted) {
+  public record Column(String oldName, DataType stored, DataType wanted, List<DataType> between) {
+    public Column {
+      between = List.copyOf(between);
+    }
+
+    /** A column that is converted in one step, if at all. */
+    public Column(String oldName, DataType stored, DataType wanted) {
+      this(oldName, stored, wanted, List.of());
+    }
+
+    /** This, and then a conversion to another type. */
+    public Column then(DataType type) {
+      DataType last = between.isEmpty() ? stored : between.get(between.size() - 1);
+      boolean isStep = !ArrowMapping.sameBytes(last, wanted) && !wanted.equals(type);
+      return new Column(oldName, stored, type, isStep ? steps() : between);
+    }
+
+    /** The types to which its values are converted in turn. */
+    public List<DataType> steps() {
+      return Stream.concat(between.stream(), Stream.of(wanted)).toList();
+    }
+
+    /** Its values after some conversions that keep their NULLs. */
+    public Expression through(List<DataType> types) {
+      Expression value = Expression.Identifier.of(oldName);
+      for (DataType type : types) {
+        boolean nullable = stored.nullable() && type.bare().canBecomeNullable();
+        value = ExpressionCompiler.stored(value, nullable ? new NullableType(type.bare()) : type);
+      }
+      return value;
+    }
+
     boolean converted() {
-      return !stored.equals(wanted);
+      return !stored.equals(wanted) || !between.isEmpty();
     }
 
     /**
@@ -69,14 +102,17 @@ public record PartChange(
               .column(name)
               .flatMap(ColumnDefinition::expression)
               .filter(e -> stored.nullable() && !wanted.nullable());
-      if (otherwise.isEmpty()) {
+      if (otherwise.isEmpty() && between.isEmpty()) {
         return ColumnExpression.conversion(oldName, stored, wanted);
       }
       return ColumnExpression.of(
           name,
-          "in place of NULL",
+          otherwise.isEmpty() ? "converted in steps" : "in place of NULL",
           wanted,
-          Expression.FunctionCall.of("ifNull", Expression.Identifier.of(oldName), otherwise.get()),
+          otherwise.isEmpty()
+              ? ExpressionCompiler.stored(through(between), wanted)
+              : Expression.FunctionCall.of(
+                  "ifNull", through(between.isEmpty() ? between : steps()), otherwise.get()),
           ExpressionCompiler.of(Map.of(oldName, stored)));
     }
   }
@@ -93,6 +129,15 @@ public record PartChange(
     Map<String, Column> same = new LinkedHashMap<>();
     columns.forEach((name, type) -> same.put(name, new Column(name, type, type)));
     return new PartChange(same, Set.of(), Set.of(), false);
+  }
+
+  /** This and then those of some commands that {@link #serves} knows. */
+  public PartChange thenAll(List<Alter.Command> commands) {
+    PartChange change = this;
+    for (Alter.Command command : commands) {
+      change = serves(command) ? change.then(command) : change;
+    }
+    return change;
   }
 
   /** Whether a mutation with this command can be carried out. */
@@ -150,9 +195,7 @@ public record PartChange(
     DataType type =
         modify.nullability().orElse(false) && !said.nullable() ? new NullableType(said) : said;
     Map<String, Column> changed = new LinkedHashMap<>(columns);
-    changed.computeIfPresent(
-        modify.column().name(),
-        (name, column) -> new Column(column.oldName(), column.stored(), type));
+    changed.computeIfPresent(modify.column().name(), (name, column) -> column.then(type));
     return new PartChange(changed, gone, droppedIndexes, ttl, droppedProjections);
   }
 
@@ -214,11 +257,9 @@ public record PartChange(
     columns.forEach(
         (name, column) -> {
           Column now =
-              new Column(
-                  column.oldName(),
-                  column.stored(),
-                  table.column(name).map(ColumnDefinition::type).orElse(column.wanted()));
-          boolean stays = ArrowMapping.sameBytes(now.stored(), now.wanted());
+              column.then(table.column(name).map(ColumnDefinition::type).orElse(column.wanted()));
+          boolean stays =
+              now.between().isEmpty() && ArrowMapping.sameBytes(now.stored(), now.wanted());
           seen.put(
               name,
               new LoadedPart.Seen(

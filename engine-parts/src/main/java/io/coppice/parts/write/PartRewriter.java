@@ -172,9 +172,7 @@ public final class PartRewriter implements AutoCloseable {
      */
     private PartChange.Column ofTable(String name, PartChange.Column column) {
       Optional<DataType> type = table.column(name).map(ColumnDefinition::type);
-      return part.compact() && !dataStays && type.isPresent()
-          ? new PartChange.Column(column.oldName(), column.stored(), type.get())
-          : column;
+      return part.compact() && !dataStays && type.isPresent() ? column.then(type.get()) : column;
     }
 
     /** Names in the order of the table, unless marks bind them to the one that they have. */

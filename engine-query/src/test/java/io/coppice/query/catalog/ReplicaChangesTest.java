@@ -46,7 +46,7 @@ class ReplicaChangesTest {
       a.run("SYSTEM STOP FETCHES t");
       b.run("INSERT INTO t VALUES (1, 5000000000)");
       a.refuses(
-          ErrorCode.TIMEOUT_EXCEEDED,
+          ErrorCode.VALUE_IS_OUT_OF_RANGE_OF_DATA_TYPE,
           "ALTER TABLE t MODIFY COLUMN n Int32 SETTINGS replication_wait_for_inactive_replica_timeout = 1");
       a.run(
           "ALTER TABLE t MODIFY COLUMN n Int128 SETTINGS alter_sync = 0", "SYSTEM START FETCHES t");

@@ -2,6 +2,8 @@ package io.coppice.replicated.table;
 
 import io.coppice.base.check.Internal;
 import io.coppice.base.disk.Disk;
+import io.coppice.base.duty.Cancellation;
+import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.Coordinator;
 import io.coppice.coordination.SequentialName;
@@ -47,6 +49,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -740,6 +743,81 @@ public final class ReplicatedTable {
       }
       throw e;
     }
+  }
+
+  /** Reads a temporary copy of a part. */
+  @Internal
+  public interface CopyReader {
+    void read(Disk files, PartName part) throws IOException;
+  }
+
+  /**
+   * Shows copies of the parts that the queue has yet to fetch, also while fetches are stopped. The
+   * table must not be shared.
+   *
+   * @param shown the parts that need no copy; it gets those that are read
+   * @return false if some missing rows cannot be read in time
+   */
+  @Internal
+  public boolean readMissing(Set<PartName> shown, Duration limit, CopyReader reader) {
+    long deadline = replica.time().monotonicNanos() + limit.toNanos();
+    return restarter.during(
+        tenure -> {
+          if (restarter.checks().waiting() > 0 || !showsTransactions(lastTransaction())) {
+            return false;
+          }
+          for (QueueEntry entry : tenure.queue().open(one -> one.sources().isEmpty())) {
+            for (PartName part : entry.produces()) {
+              if (replica.parts().covering(part).isPresent()
+                  || shown.stream().anyMatch(one -> one.covers(part))) {
+                continue;
+              }
+              Optional<Downloads.Received> copy =
+                  part.patch() ? Optional.empty() : download(tenure, part, deadline);
+              if (copy.isEmpty()) {
+                return false;
+              }
+              try {
+                reader.read(
+                    replica.local().directory().within(copy.get().directory()), copy.get().part());
+                shown.add(copy.get().part());
+              } finally {
+                replica.registry().deleteTemporary(copy.get().directory());
+              }
+            }
+          }
+          return true;
+        });
+  }
+
+  /** A part, or one that covers it, from the first replica that sends it. */
+  private Optional<Downloads.Received> download(Tenure tenure, PartName part, long deadlineNanos) {
+    Cancellation statement = Cancellation.current();
+    Runnable wanted =
+        () -> {
+          statement.check();
+          tenure.requireGoing();
+          if (replica.time().monotonicNanos() - deadlineNanos > 0) {
+            throw replica.error(ErrorCode.TIMEOUT_EXCEEDED, "part %s takes too long", part);
+          }
+        };
+    for (Map.Entry<Peer, List<PartName>> peer :
+        Peer.parts(tenure.session(), downloads.best(tenure.others())).entrySet()) {
+      Optional<Downloads.Offer> offer =
+          VirtualParts.of(peer.getValue())
+              .holding(part)
+              .flatMap(cover -> Downloads.offer(tenure.session(), List.of(peer.getKey()), cover));
+      try {
+        if (offer.isPresent()) {
+          wanted.run();
+          return Optional.of(downloads.fetch(offer.get(), false, wanted));
+        }
+      } catch (IOException | EngineException e) {
+        statement.check();
+        replica.log(System.Logger.Level.WARNING, "can't copy part %s: %s", part, e);
+      }
+    }
+    return Optional.empty();
   }
 
   /** Such a part has columns or indexes that its table's definition no longer describes. */

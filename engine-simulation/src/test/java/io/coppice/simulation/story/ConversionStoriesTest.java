@@ -117,6 +117,36 @@ class ConversionStoriesTest {
   }
 
   @Test
+  @Tag("extended")
+  void aReplicaThatLacksPartsChecksCopiesOfThem() {
+    try (SimWorld world = new SimWorld(Seeds.seed())) {
+      SimReplica a = world.add("a");
+      SimReplica b = world.add("b");
+      world.everywhere(
+          "CREATE TABLE t (k UInt8, m Int64) ENGINE = ReplicatedMergeTree('/t', '{replica}') PARTITION BY k ORDER BY k");
+      String narrow = NARROW + " SETTINGS alter_sync = 0";
+      a.sql("SYSTEM STOP FETCHES t");
+      b.sql("INSERT INTO t VALUES (2, 3)");
+      b.sql("INSERT INTO t VALUES (2, 4)");
+      b.sql("OPTIMIZE TABLE t FINAL");
+      b.sql("SYSTEM STOP MERGES t");
+      b.sql(INSERT);
+      b.sql("ALTER TABLE t RENAME COLUMN m TO n SETTINGS alter_sync = 0");
+      assertThat(succeeds(a, narrow)).isFalse();
+      b.sql("ALTER TABLE t DROP PARTITION 1");
+      b.sql("SYSTEM STOP REPLICATED SENDS t");
+      TwoReplicas.refused(ErrorCode.TIMEOUT_EXCEEDED, () -> a.sql(narrow));
+      b.sql("SYSTEM START REPLICATED SENDS t");
+      a.sql(narrow);
+      assertThat(a.parts("t")).isEmpty();
+      a.sql("SYSTEM START FETCHES t");
+      b.sql("SYSTEM START MERGES t");
+      world.check();
+      assertThat(a.sql("SELECT sum(n), any(toTypeName(n)) FROM t")).containsExactly("7\tInt32");
+    }
+  }
+
+  @Test
   void aCommitThatIgnoresTheGateIsCaught() {
     assertThatThrownBy(
             () ->

@@ -182,6 +182,37 @@ class OrderStoriesTest extends TwoReplicas {
     endsWith(1);
   }
 
+  @ParameterizedTest
+  @CsvSource({"false, 0", "false, 1000000", "true, 0", "true, 1000000"})
+  void aSecondConversionFollowsTheFirst(boolean replicated, int wideBytes) {
+    stopped(replicated);
+    queue("MODIFY SETTING min_bytes_for_wide_part = " + wideBytes);
+    queue("ADD COLUMN f Float64, ADD COLUMN n Nullable(Float64), ADD INDEX i f TYPE minmax");
+    a.sql("INSERT INTO t VALUES (2, 3, 3, 1.5, 2.5), (2, 4, 4, 1.5, NULL)");
+    String values = "SELECT f, n, v FROM t WHERE p = 2 AND f < 1.2 ORDER BY x";
+    assertThat(a.sql(values)).isEmpty();
+    a.sql(
+        "ALTER TABLE t MODIFY COLUMN f Int32, MODIFY COLUMN n Nullable(Int32), MODIFY COLUMN v Date SETTINGS alter_sync = 0, coppice_allow_value_loss = 1");
+    queue("MODIFY COLUMN f Float64, MODIFY COLUMN n String DEFAULT 'x', MODIFY COLUMN v String");
+    List<String> expected = List.of("1.0\t2\t1970-01-04", "1.0\tx\t1970-01-05");
+    assertThat(a.sql(values)).isEqualTo(expected);
+    atLast();
+    assertThat(a.sql(values)).isEqualTo(expected);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aDetachedPartSkipsATypeThatWouldCutItsValues(boolean replicated) {
+    stopped(replicated);
+    a.sql("SYSTEM START MERGES t");
+    a.sql("ALTER TABLE t DETACH PARTITION 1");
+    a.sql("ALTER TABLE t MODIFY COLUMN v Int8");
+    a.sql("ALTER TABLE t RENAME COLUMN v TO w");
+    a.sql("ALTER TABLE t MODIFY COLUMN w Int64");
+    a.sql("ALTER TABLE t ATTACH PARTITION 1");
+    assertThat(atLast()).containsExactly("0\t1\t10", "1\t2\t300");
+  }
+
   @Test
   void aSecondConversionBringsNoNullBack() {
     stopped(false);

@@ -127,6 +127,9 @@ import java.util.stream.Stream;
 public final class ReplicatedStorage extends AbstractMergeTreeStorage implements ReplicaHooks {
   private static final Duration FETCH_TIMEOUT = Duration.ofSeconds(10);
 
+  /** Enough for the entries of a queue that need no fetch. */
+  private static final Duration BRIEF_WAIT = Duration.ofSeconds(1);
+
   private final Replication replication;
   private final SharedDrops sharedDrops;
   private final KeptReplicas kept;
@@ -1087,19 +1090,41 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
           ? Optional.of(() -> {})
           : Optional.empty();
     }
-    Tenure.Work check =
-        () -> {
-          fetchForCheck(limit, ChangeKeys.COPPICE_ALLOW_VALUE_LOSS + " = 1");
-          preflight.checkAlter(alteration, settings);
-          unstored.check();
-          for (ColumnDefinition column : unstored.required()) {
-            requireKnownToInserts(column, alteration);
-          }
-        };
-    check.run(); // leaves little to do while inserts wait
+    Set<PartName> copied = new HashSet<>();
+    Function<Duration, Tenure.Work> check =
+        patience ->
+            () -> {
+              // A copy is checked without patches, and only for the values that it stores or
+              // computes.
+              boolean takesCopies =
+                  !unstored.dependsOnRows()
+                      && replica.shared().isEmpty()
+                      && table.partSet().patchedPartitions().isEmpty();
+              boolean isBehind = replica.stopped().contains(Activity.FETCHES) || !copied.isEmpty();
+              try {
+                fetchForCheck(
+                    takesCopies && isBehind ? BRIEF_WAIT : limit,
+                    ChangeKeys.COPPICE_ALLOW_VALUE_LOSS + " = 1");
+              } catch (EngineException e) {
+                if (e.code() != ErrorCode.TIMEOUT_EXCEEDED
+                    || !takesCopies
+                    || !protocol.readMissing(
+                        copied,
+                        patience,
+                        (files, part) -> preflight.checkCopy(files, part, alteration))) {
+                  throw e;
+                }
+              }
+              preflight.checkAlter(alteration, settings);
+              unstored.check();
+              for (ColumnDefinition column : unstored.required()) {
+                requireKnownToInserts(column, alteration);
+              }
+            };
+    check.apply(limit).run(); // leaves little to do while inserts wait
     return Optional.of(
         () -> {
-          check.run();
+          check.apply(FETCH_TIMEOUT).run();
           store.required.beginCommit(unstored.required());
         });
   }

@@ -40,6 +40,7 @@ import io.coppice.parts.table.TableDependencies;
 import io.coppice.parts.write.NestedSizes;
 import io.coppice.parts.write.PartChange;
 import io.coppice.replicated.log.MutationEntry;
+import io.coppice.replicated.replica.SchemaHistory;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -131,9 +132,36 @@ public final class AlterPreflight {
               .stored(column, seen.columns().get(column));
         }
       }
+      for (PartChange.Column column : pendingOfReplica(written).columns().values()) {
+        for (DataType step : column.between()) {
+          if (written.holds(column.oldName())) {
+            new ConversionCheck(written, table.allocator()).stored(column.oldName(), step);
+          }
+        }
+      }
     } catch (EngineException e) {
       throw e.within("table " + table.name().text() + " was altered during the insert");
     }
+  }
+
+  /** Refuses an ALTER that would change a value in a copy of another replica's part. */
+  public void checkCopy(Disk files, PartName name, Alteration alteration) throws IOException {
+    LoadedPart copy =
+        LoadedPart.open(files, name.text(), PartSetSettings.of(before).hints(), table.allocator());
+    if (copy.rowCount() == 0) {
+      return;
+    }
+    TableDefinition after = table.definition(alteration.create());
+    PartChange pending = pendingOfReplica(copy);
+    List<Command> conversions =
+        alteration.mutation().stream().filter(SchemaHistory::keeps).toList();
+    requireConvertible(pending.thenAll(conversions).seen(copy, after), alteration.converted());
+    requireStoredKept(copy, pending, alteration, after);
+    requireComputedKept(pending.seen(copy, before), alteration, after);
+  }
+
+  private PartChange pendingOfReplica(LoadedPart part) {
+    return PartChange.none(part.columns()).thenAll(table.present().shape().changes(part));
   }
 
   /** As {@link #checkMutation(List)}, for commands that come after an ALTER. */
@@ -191,7 +219,13 @@ public final class AlterPreflight {
       }
       for (Part part : parts) {
         if (!ChangeKeys.COPPICE_ALLOW_VALUE_LOSS.in(settings)) {
-          requireValuesKept(part, patches, alteration, after);
+          if (!checked.containsKey(part.name())) {
+            requireStoredKept(
+                part.loaded().orElseThrow(), change(part, List.of()), alteration, after);
+          }
+          if (!part.name().patch()) {
+            requireComputedKept(patched(part, patches, List.of(), before), alteration, after);
+          }
         }
         checked.put(part.name(), patchNames(part, patches));
       }
@@ -265,37 +299,48 @@ public final class AlterPreflight {
     }
   }
 
-  private void requireValuesKept(
-      Part part, List<Part> patches, Alteration alteration, TableDefinition after)
+  /** The commands of an ALTER that convert a column which keeps its name. */
+  private List<Alter.ModifyColumn> conversions(Alteration alteration, TableDefinition after) {
+    return alteration.mutation().stream()
+        .filter(Alter.ModifyColumn.class::isInstance)
+        .map(Alter.ModifyColumn.class::cast)
+        .filter(one -> before.column(one.column().name()).isPresent())
+        .filter(one -> after.column(one.column().name()).isPresent())
+        .toList();
+  }
+
+  private void requireStoredKept(
+      LoadedPart part, PartChange pending, Alteration alteration, TableDefinition after)
       throws IOException {
-    for (Command command : alteration.mutation()) {
-      if (!(command instanceof Alter.ModifyColumn modify)) {
-        continue;
-      }
+    LoadedPart old = pending.seen(part, before);
+    for (Alter.ModifyColumn modify : conversions(alteration, after)) {
       String name = modify.column().name();
-      ColumnDefinition from = before.column(name).orElse(null);
-      ColumnDefinition to = after.column(name).orElse(null);
-      if (from == null || to == null) {
+      if (!old.holds(name)) {
         continue;
       }
-      LoadedPart old = seen(part, List.of(), before);
+      DataType to = after.column(name).orElseThrow().type();
       ConversionCheck check = new ConversionCheck(old, table.allocator());
-      if (old.holds(name)) {
-        if (checked.containsKey(part.name())) {
-          continue;
-        }
-        check.stored(name, to.type());
-        if (Collections.frequency(alteration.converted(), name) > 1) {
-          check.skipping(name, modify.column().type().orElseThrow(), to.type());
-        }
-        new ConversionCheck(part.loaded().orElseThrow(), table.allocator())
-            .skipping(
-                change(part, List.of()).columns().get(name).oldName(), from.type(), to.type());
-      } else if (!part.name().patch()
+      check.stored(name, to);
+      if (Collections.frequency(alteration.converted(), name) > 1) {
+        DataType from = old.columns().get(name);
+        DataType step = modify.column().type().orElseThrow();
+        check.skipping(new PartChange.Column(name, from, from), step, to);
+        check.stored(name, step);
+      }
+      new ConversionCheck(part, table.allocator())
+          .skipping(pending.columns().get(name), before.column(name).orElseThrow().type(), to);
+    }
+  }
+
+  private void requireComputedKept(LoadedPart old, Alteration alteration, TableDefinition after)
+      throws IOException {
+    for (Alter.ModifyColumn modify : conversions(alteration, after)) {
+      ColumnDefinition from = before.column(modify.column().name()).orElseThrow();
+      ColumnDefinition to = after.column(from.name()).orElseThrow();
+      if (!old.holds(from.name())
           && from.expression().isPresent()
           && from.expression().equals(to.expression())) {
-        new ConversionCheck(patched(part, patches, List.of(), before), table.allocator())
-            .computed(before, from, to.type());
+        new ConversionCheck(old, table.allocator()).computed(before, from, to.type());
       }
     }
   }
@@ -332,14 +377,9 @@ public final class AlterPreflight {
   }
 
   private PartChange change(Part part, List<Command> commands) {
-    PartChange change = PartChange.none(part.loaded().orElseThrow().columns());
-    for (Command command : table.changes(part)) {
-      change = change.then(command);
-    }
-    for (Command command : commands) {
-      change = PartChange.serves(command) ? change.then(command) : change;
-    }
-    return change;
+    return PartChange.none(part.loaded().orElseThrow().columns())
+        .thenAll(table.changes(part))
+        .thenAll(commands);
   }
 
   private void requireSupported(LoadedPart part, List<Command> commands, TableDefinition definition)

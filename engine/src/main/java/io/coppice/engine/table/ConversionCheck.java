@@ -6,7 +6,6 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.compile.FunctionRegistry;
 import io.coppice.expression.convert.ValueLoss;
-import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.ChangeKeys;
@@ -22,6 +21,7 @@ import io.coppice.parts.scan.StoredColumns;
 import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.write.PartChange;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -67,16 +67,22 @@ final class ConversionCheck {
   }
 
   /**
-   * Checks a column that the part stores with an earlier type than the table's. It is converted in
-   * one step, which must give what a conversion from the table's type would.
+   * Checks a further conversion of a column that the part has yet to convert. Its steps lack the
+   * types that needed no mutation, and they keep NULLs. They must give what a conversion from the
+   * table's type would.
    */
-  void skipping(String column, DataType skipped, DataType to) throws IOException {
-    DataType from = part.columns().get(column);
+  void skipping(PartChange.Column pending, DataType skipped, DataType to) throws IOException {
+    String column = pending.oldName();
+    DataType from = pending.stored();
+    PartChange.Column next = pending.then(to);
     boolean nullsReturn = !skipped.holdsNull() && to.holdsNull();
     if (!(nullsReturn && from.holdsNull())
-        && Stream.of(from, skipped, to).map(DataType::bare).distinct().count() < 3) {
+        && (next.between().isEmpty()
+            ? Stream.of(from, skipped, to).map(DataType::bare).distinct().count() < 3
+            : next.between().get(next.between().size() - 1).equals(skipped))) {
       return;
     }
+    List<DataType> all = Stream.concat(pending.steps().stream(), Stream.of(skipped, to)).toList();
     ColumnExpression differs =
         ColumnExpression.labelled(
             "column " + column,
@@ -85,7 +91,9 @@ final class ConversionCheck {
                     FunctionCall.of(
                         "ifNull",
                         FunctionCall.of(
-                            "notEquals", textAs(column, to), textAs(column, skipped, to)),
+                            "notEquals",
+                            FunctionCall.of("toString", pending.through(next.steps())),
+                            FunctionCall.of("toString", pending.through(all))),
                         Literal.IntegerLiteral.of(nullsReturn ? 1 : 0))));
     try (BatchStream rows = Scan.of(part).columns(List.of(column)).open(allocator)) {
       while (rows.next()) {
@@ -108,18 +116,6 @@ final class ConversionCheck {
         }
       }
     }
-  }
-
-  /** The text of a column after conversions that keep its NULLs. */
-  private Expression textAs(String column, DataType... types) {
-    Expression value = Expression.Identifier.of(column);
-    for (DataType type : types) {
-      boolean nullable = part.columns().get(column).nullable() && type.bare().canBecomeNullable();
-      value =
-          ExpressionCompiler.stored(
-              value, nullable ? new DataType.NullableType(type.bare()) : type);
-    }
-    return FunctionCall.of("toString", value);
   }
 
   /** Checks a column that reads of the part compute from its default. */

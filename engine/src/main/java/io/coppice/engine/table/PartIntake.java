@@ -50,8 +50,10 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -683,10 +685,7 @@ public final class PartIntake {
   }
 
   private void requireValuesKept(LoadedPart part, List<Command> commands) throws IOException {
-    PartChange change = PartChange.none(part.columns());
-    for (Command command : commands) {
-      change = PartChange.serves(command) ? change.then(command) : change;
-    }
+    PartChange change = PartChange.none(part.columns()).thenAll(commands);
     if (standard && part.rowCount() > 0) {
       LoadedPart seen = change.seen(part, definition);
       for (ColumnDefinition column : definition.storedColumns()) {
@@ -801,7 +800,7 @@ public final class PartIntake {
     List<Command> commands = new ArrayList<>();
     PartChange none = PartChange.none(part.columns());
     PartChange change = none;
-    for (Command command : missed) {
+    for (Command command : withLastTypes(missed)) {
       if (!(command instanceof Alter.MaterializeElement)
           && (!(command instanceof Alter.MaterializeTtl) || !definition.ttl().isEmpty())) {
         change = change.then(command);
@@ -832,6 +831,27 @@ public final class PartIntake {
       }
     }
     return commands;
+  }
+
+  /** A part from elsewhere skips the types in between, which could cut its values. */
+  private static List<Command> withLastTypes(List<Command> missed) {
+    Deque<Command> kept = new ArrayDeque<>();
+    Set<String> converted = new HashSet<>();
+    for (int i = missed.size() - 1; i >= 0; i--) {
+      Command command = missed.get(i);
+      if (command instanceof Alter.RenameColumn rename) {
+        converted.remove(rename.from());
+        if (converted.remove(rename.to())) {
+          converted.add(rename.from());
+        }
+      }
+      if (!(command instanceof Alter.ModifyColumn modify)
+          || modify.column().type().isEmpty()
+          || converted.add(modify.column().name())) {
+        kept.addFirst(command);
+      }
+    }
+    return List.copyOf(kept);
   }
 
   /** A later ALTER may have given the column an expression that only an insert can compute. */
