@@ -29,7 +29,7 @@ class ManualExamplesTest {
   /** Generated pages, and those that describe the code, its tests or its history. */
   private static final Pattern NOT_ABOUT_USE =
       Pattern.compile(
-          "docs/(reference/(functions|settings|unsupported-settings)|testing/.*|development/.*"
+          "docs/(reference/(functions|records|settings|unsupported-settings)|testing/.*|development/.*"
               + "|operations/(upgrading|data-warnings)|ARCHITECTURE)\\.md|CONTRIBUTING\\.md");
 
   @TempDir Path directory;
