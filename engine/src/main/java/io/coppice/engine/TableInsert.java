@@ -668,7 +668,8 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
 
   /**
    * A target knows a whole block by all of its parts, so one new part would make it another block.
-   * The parts therefore share an alias, which one that replaces a dropped part takes over.
+   * The parts therefore get aliases from one number, which a part that replaces a dropped one takes
+   * over.
    */
   private List<PartIds> keepWholeBlocks(
       List<WrittenPart> written, List<PartIds> given, EarlierAttempts earlier) throws IOException {
@@ -679,19 +680,19 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
       if (!views().orElseThrow().repeatsWhole(block)) {
         continue;
       }
+      List<Long> offsets = places.stream().map(i -> aliasOffset(written.get(i))).toList();
       OptionalLong shared =
           earlier.isCertain() && leftOut.isEmpty() && own.stream().allMatch(PartIds::isOfWholeBlock)
-              ? aliasOf(own, earlier)
+              ? aliasOf(own, offsets, earlier)
               : OptionalLong.empty();
       if (shared.isPresent()) {
-        places.forEach(
-            i ->
-                ids.set(
-                    i,
-                    given
-                        .get(i)
-                        .withNote(
-                            given.get(i).note().orElseThrow().withAlias(shared.getAsLong()))));
+        for (int i = 0; i < places.size(); i++) {
+          BlockNote note = own.get(i).note().orElseThrow();
+          ids.set(
+              places.get(i),
+              own.get(i)
+                  .withNote(note.withAlias(BlockNote.shifted(shared.getAsLong(), offsets.get(i)))));
+        }
       } else if ((earlier.hasRows() || !earlier.isCertain())
           && commit.hasForgottenSome(places.stream().map(written::get).toList(), own)) {
         throw new EngineException(
@@ -702,13 +703,19 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
     return ids;
   }
 
-  private OptionalLong aliasOf(List<PartIds> block, EarlierAttempts ofAllBlocks) {
+  /** Other views tell the parts apart by their aliases. That of a plain table has the partition. */
+  private long aliasOffset(WrittenPart part) {
+    return commit.plain() ? 0 : BlockNote.aliasOf(part.name().partition());
+  }
+
+  private OptionalLong aliasOf(
+      List<PartIds> block, List<Long> offsets, EarlierAttempts ofAllBlocks) {
     OptionalLong fresh = commit.newAlias();
     if (fresh.isEmpty() || !ofAllBlocks.hasRows()) {
       return fresh;
     }
     EarlierAttempts earlier = commit.earlier(block);
-    return earlier.hasRows() ? earlier.alias(block.get(0).note().orElseThrow()) : fresh;
+    return earlier.hasRows() ? earlier.alias(block.get(0).note().orElseThrow(), offsets) : fresh;
   }
 
   private SplitClaim besideViews(SplitClaim claim) {

@@ -19,8 +19,9 @@ import java.util.stream.Stream;
  * @param block the hash of an {@link InsertNote}. For a whole block, and in release 1.0.0, it is a
  *     hash of the block, or of its partitions if it has a token
  * @param whole whether a view has got the block whole, and cannot tell its partitions apart
- * @param alias a number that all parts of a whole block share, even in a znode. A part that
- *     replaces a dropped one takes it over, so the views know that they have the block
+ * @param alias of a part of a whole block. In a znode it is even: the block's number plus a hash of
+ *     the partition. A part that replaces a dropped one gets the same, so the views know that they
+ *     have the block
  */
 public record BlockNote(long block, boolean whole, OptionalLong alias) {
   private static final Pattern TEXT =
@@ -41,6 +42,11 @@ public record BlockNote(long block, boolean whole, OptionalLong alias) {
   public static long aliasOf(String unique) {
     return Math.floorMod(SipHash.hash128(unique.getBytes(StandardCharsets.UTF_8)).low(), ALIASES)
         & ~1L;
+  }
+
+  /** Adds to an alias, within its digits. */
+  public static long shifted(long alias, long offset) {
+    return offset == 0 ? alias : Math.floorMod(alias + offset, ALIASES);
   }
 
   public BlockNote withAlias(long number) {

@@ -209,7 +209,10 @@ class SplitClaimsTest {
       assertThat(a.sql(COUNTS))
           .as("rows of the shard, seed %d", seed)
           .containsExactly("%s\t%<s".formatted(stored.get(0) ? 12 : otherRows));
-      if (otherRows == 12 || !stored.get(0)) { // fewer rows are dropped once their ids are there
+      // A table drops other sizes of a finished insert, and fewer rows once their ids are there.
+      if (otherRows == 12 && one.startsWith("INSERT INTO t ")) {
+        assertThat(stored).as("seed %d", seed).contains(true);
+      } else if (otherRows == 12 || !stored.get(0)) {
         assertThat(stored).as("seed %d", seed).containsExactlyInAnyOrder(true, false);
       }
     }

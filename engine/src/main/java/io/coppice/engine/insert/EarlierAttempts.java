@@ -36,12 +36,22 @@ public record EarlierAttempts(
         && notes.values().stream().allMatch(note -> note.filter(one -> !one.whole()).isPresent());
   }
 
-  /** The alias that all found parts have from an earlier attempt of a whole block. */
-  public OptionalLong alias(BlockNote block) {
+  /**
+   * The number from which all found parts have their aliases, after an earlier attempt of a whole
+   * block.
+   *
+   * @param offsets of each part's alias from that number
+   */
+  public OptionalLong alias(BlockNote block, List<Long> offsets) {
     List<OptionalLong> aliases =
-        notes.values().stream()
-            .map(note -> note.filter(one -> one.whole() && one.hasHash(block.block())))
-            .map(note -> note.map(BlockNote::alias).orElse(OptionalLong.empty()))
+        notes.keySet().stream()
+            .map(
+                place ->
+                    notes.get(place).stream()
+                        .filter(one -> one.whole() && one.hasHash(block.block()))
+                        .flatMapToLong(one -> one.alias().stream())
+                        .map(alias -> BlockNote.shifted(alias, -offsets.get(place)))
+                        .findAny())
             .distinct()
             .toList();
     return aliases.size() == 1 ? aliases.get(0) : OptionalLong.empty();
