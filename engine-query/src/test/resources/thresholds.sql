@@ -93,7 +93,7 @@ SELECT k, total, finalizeAggregation(last) FROM states FINAL
 CREATE TABLE daily (day UInt8, v UInt32) ENGINE = MergeTree PARTITION BY day ORDER BY ()
 INSERT INTO daily SELECT number % 12, number FROM numbers(36)
 ALTER TABLE daily UPDATE v = 0 WHERE day IN (3, 4) AND v > 10
-DELETE FROM daily WHERE (day, v) IN (SELECT few, id FROM t)
+DELETE FROM daily WHERE v IN (SELECT number * 5 FROM numbers(6))
 SELECT day, v FROM daily
 TRUNCATE TABLE daily
 SELECT count() FROM daily
