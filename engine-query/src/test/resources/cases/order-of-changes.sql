@@ -180,6 +180,9 @@ SELECT n FROM t ORDER BY k;
 CREATE TABLE t (k Int32, d Date, n UInt64, x Float64, a Array(Int8)) ENGINE = MergeTree ORDER BY k;
 ALTER TABLE t MODIFY TTL d GROUP BY k SET x = avgWeighted(x, n);
 ALTER TABLE t MODIFY TTL d GROUP BY k SET x = sum(least(x, 9));
+ALTER TABLE t MODIFY TTL d GROUP BY k SET n = sum(toUInt8(n));
+ALTER TABLE t MODIFY TTL d GROUP BY k SET n = sum(CAST(n AS UInt8));
+ALTER TABLE t MODIFY TTL d GROUP BY k SET n = sum(CAST(n AS UInt64)), x = sum(toFloat64(x));
 ALTER TABLE t MODIFY TTL d GROUP BY k SET x = sum(ifNull(x, 0));
 ALTER TABLE t MODIFY TTL d GROUP BY k SET x = avgWeighted(x, n), n = sum(n);
 ALTER TABLE t MODIFY TTL d GROUP BY k SET x = sum(x * n) / sum(n), n = sum(n), a = arrayFlatten(groupArray(a));
@@ -189,6 +192,8 @@ INSERT INTO t VALUES (1, '2000-01-01', 1, 6, [3]);
 OPTIMIZE TABLE t FINAL;
 SELECT n, x, arraySort(a) FROM t;
 -- expect:
+-- error 450
+-- error 450
 -- error 450
 -- error 450
 -- 3	3	[1,2,3]

@@ -44,7 +44,7 @@ public enum Threshold {
   /** A list of this size is sorted, and searched for each range of a key. */
   KEY_SORTED_MEMBERS(8, 1, 4),
 
-  /** The most constants of a set, times the conditions, that are tried one by one. */
+  /** The most constants of a set, times the size of the conditions, that are tried one by one. */
   FILTER_TRIALS(2000, 0, 4),
 
   /** A longer list of tuples is not expanded into comparisons. */

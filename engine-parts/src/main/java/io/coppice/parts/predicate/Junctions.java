@@ -25,6 +25,7 @@ import java.util.stream.Stream;
  * {@code x != 5} may each hold, but never both. Confined to one thread.
  */
 final class Junctions {
+  private static final int NODES_PER_TRIAL = 32;
 
   private final FilterCompiler compiler;
   private final BiPredicate<Expression, DataType> equalsItsMember;
@@ -139,7 +140,7 @@ final class Junctions {
             .toList();
     if (others.isEmpty()
         || Threshold.FILTER_TRIALS.isExceededBy(
-            (long) others.size() * equality.constants().size())) {
+            others.stream().mapToLong(Junctions::trialCost).sum() * equality.constants().size())) {
       return parts;
     }
     List<Expression> kept = new ArrayList<>();
@@ -167,6 +168,15 @@ final class Junctions {
         .filter(part -> !decided.contains(part))
         .map(part -> part.equals(equality.whole()) ? oneOf(subject, kept) : part)
         .toList();
+  }
+
+  /** Each trial compiles the condition, so a long list counts as several. */
+  private static long trialCost(Predicate condition) {
+    return 1 + nodeCount(condition.expression()) / NODES_PER_TRIAL;
+  }
+
+  private static long nodeCount(Expression given) {
+    return 1 + given.children().stream().mapToLong(Junctions::nodeCount).sum();
   }
 
   private static boolean mentions(Expression given, Expression subject) {

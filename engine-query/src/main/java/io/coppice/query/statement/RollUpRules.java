@@ -39,8 +39,14 @@ final class RollUpRules {
           "(?i)_?CAST|to(U?Int|Float|Decimal)\\d+|toString|round|floor|ceil|trunc|greatest|least"
               + "|ifNull|coalesce|assumeNotNull|arraySort|arrayDistinct");
 
+  /** The types that hold a sum. A narrower one would cut the result of an earlier merge. */
+  private static final String WIDE = "(U?Int(64|128|256)|Float64|Decimal(128|256))";
+
   private static final Pattern CONVERTING =
-      Pattern.compile("(?i)_?CAST|to(U?Int|Float|Decimal)\\d+|ifNull|coalesce|assumeNotNull");
+      Pattern.compile("(?i)to" + WIDE + "|ifNull|coalesce|assumeNotNull");
+
+  private static final Pattern CASTING = Pattern.compile("(?i)_?CAST");
+  private static final Pattern WIDE_TYPE = Pattern.compile("\\b" + WIDE + "\\b|Decimal\\((38|76),");
 
   private static final Pattern ADDING = Pattern.compile("(?i)plus|add[a-z]+|date_?add");
 
@@ -140,10 +146,14 @@ final class RollUpRules {
         "divide", FunctionCall.of("sum", FunctionCall.operator("multiply", one, other)), total);
   }
 
-  /** Whether an expression is a column, perhaps in another type or with a value for NULL. */
+  /** Whether an expression is a column, perhaps in a wide type or with a value for NULL. */
   private static boolean converts(Expression value, String column) {
     return value.bare() instanceof FunctionCall call
-        ? is(CONVERTING, call)
+        ? (is(CONVERTING, call)
+                || (is(CASTING, call)
+                    && WIDE_TYPE
+                        .matcher(call.arguments().get(call.arguments().size() - 1).text())
+                        .find()))
             && !call.arguments().isEmpty()
             && converts(call.arguments().get(0), column)
         : isColumn(value, column);

@@ -14,6 +14,7 @@ import io.coppice.replicated.probe.Probe;
 import io.coppice.replicated.queue.Activity;
 import io.coppice.replicated.replica.AttachedBlocks;
 import io.coppice.replicated.replica.CoordinatorClock;
+import io.coppice.replicated.replica.MutationSets;
 import io.coppice.replicated.replica.Peer;
 import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.replica.ReplicaSettings;
@@ -200,6 +201,7 @@ public final class Cleanup {
     windows.forEach(ids -> reads.add(Read.data(ids.path())));
     reads.add(Read.data(paths.movedParts()));
     reads.add(Read.data(paths.of(AttachedBlocks.NODE)));
+    reads.add(Read.data(paths.of(MutationSets.NODE)));
     List<Integer> counts =
         tenure.session().read(reads).stream()
             .map(node -> node.map(Znode::childCount).orElse(0))
@@ -220,6 +222,9 @@ public final class Cleanup {
     replica.shard().lookForOldIds(tenure);
     if (counts.get(windows.size() + 1) > 0) {
       AttachedBlocks.trim(tenure);
+    }
+    if (counts.get(windows.size() + 2) > 0 && !tenure.log().sets().mayExist()) {
+      tenure.log().sets().trim(tenure.peers()); // an earlier run has left them
     }
     long now = replica.time().monotonicNanos();
     return waits.stream().sorted().mapToLong(wait -> now + wait.toNanos()).findFirst();

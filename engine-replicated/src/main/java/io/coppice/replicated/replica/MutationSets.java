@@ -28,6 +28,9 @@ import java.util.stream.Collectors;
  * the pieces of an older version.
  */
 public final class MutationSets {
+  /** The parent of all pieces, below the table's path. */
+  public static final String NODE = "temp/coppice_v1_sets";
+
   private static final int MAX_PIECE_BYTES = 256 << 10;
 
   /** ZooKeeper has all pieces in memory, and keeps them while a replica is behind. */
@@ -41,7 +44,7 @@ public final class MutationSets {
   }
 
   private String parent() {
-    return tenure.paths().of("temp/coppice_v1_sets");
+    return tenure.paths().of(NODE);
   }
 
   /**

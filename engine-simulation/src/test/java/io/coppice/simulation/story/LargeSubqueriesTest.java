@@ -294,4 +294,32 @@ class LargeSubqueriesTest {
         .contains("replica b");
     assertThat(pieces()).isEmpty();
   }
+
+  /** Regression: the pieces stayed until the next large subquery. */
+  @Test
+  void aStartDeletesTheSetOfAKilledMutation() {
+    fill(Storage.REPLICATED, 100);
+    world.everywhere("SYSTEM STOP MERGES");
+    world.everywhere("SYSTEM STOP CLEANUP");
+    a.sql(DELETE);
+    a.sql("KILL MUTATION WHERE 1");
+    assertThat(pieces()).isNotEmpty();
+    a.stop();
+    b.stop();
+    a.start();
+    b.start();
+    world.run(Duration.ofMinutes(10));
+    assertThat(pieces()).isEmpty();
+  }
+
+  /** Regression: each element of the list made the filter compile the whole list again. */
+  @Test
+  void aListOfTuplesThatIsTooShortToPackIsDeleted() {
+    small.close();
+    small = SmallThresholds.draw(0, any -> false);
+    fill(Storage.PLAIN, 900);
+    a.sql(
+        "ALTER TABLE t DELETE WHERE (i, s) IN (SELECT i, s FROM staging) SETTINGS mutations_sync = 1");
+    assertThat(a.sql(TOTALS)).containsExactly("10\t900\t0");
+  }
 }
