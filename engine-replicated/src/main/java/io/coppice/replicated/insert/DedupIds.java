@@ -243,6 +243,10 @@ public final class DedupIds {
       return Optional.empty();
     }
     List<MovedParts.Origin> origins = origins(tenure, ranges);
+    // A merged part can span this one later, and would then take over its origins.
+    if (origins.size() > ranges.size() && !ranges.stream().allMatch(VirtualParts::range)) {
+      return Optional.empty();
+    }
     Found found = findDropped(tenure.session(), origins);
     return found.changes().isEmpty() || found.versions().size() > 1
         ? Optional.empty()

@@ -208,7 +208,10 @@ public final class DroppedIds {
     throw Znodes.overtaken("forget the deduplication ids of the dropped rows of " + table.root());
   }
 
-  /** The blocks of a line that have not been attached since. */
+  /**
+   * The blocks of a line that have not been attached since. A merged part that only spans them does
+   * not have their rows.
+   */
   private static Stream<MovedParts.Origin> without(
       TablePaths table, Line line, List<MovedParts.Origin> records) {
     PartName range = line.range();
@@ -217,6 +220,8 @@ public final class DroppedIds {
             .filter(one -> one.table().equals(table) && one.zxid() > line.zxid())
             .map(MovedParts.Origin::part)
             .filter(part -> !part.disjoint(range))
+            .filter(
+                part -> range.minBlock() <= part.minBlock() && part.maxBlock() <= range.maxBlock())
             .sorted(Comparator.comparingLong(PartName::minBlock))
             .toList();
     if (back.isEmpty() || !line.detached()) {

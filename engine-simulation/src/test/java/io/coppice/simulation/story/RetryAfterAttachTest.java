@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.coppice.simulation.SimReplica;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Deduplication ids count while their rows are in the table, also after DETACH and ATTACH. */
@@ -97,6 +98,33 @@ class RetryAfterAttachTest extends TwoReplicas {
     assertThat(stored(fourth)).isOne();
     alter(other, "DROP PART " + partOf(4));
     assertThat(stored(third)).isOne();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"PLAIN, false", "PLAIN, true", "REPLICATED, false", "REPLICATED, true"})
+  void aMergedPartBringsNoIdOfAPartThatItSpans(Kind kind, boolean attachedBefore) {
+    fill(kind);
+    world.everywhere("SYSTEM STOP MERGES");
+    String spanned = "VALUES (3, 5, 0)";
+    if (attachedBefore) {
+      stored(spanned);
+      alter(a, "DETACH PARTITION 3");
+    }
+    stored("VALUES (3, 4, 0)");
+    if (attachedBefore) {
+      alter(other, "ATTACH PARTITION 3");
+    } else {
+      stored(spanned);
+    }
+    stored("VALUES (3, 6, 0)");
+    alter(other, "DETACH PART " + partOf(5));
+    world.everywhere("SYSTEM START MERGES");
+    other.sql("OPTIMIZE TABLE t FINAL");
+    String part = partOf(4);
+    alter(other, "DETACH PARTITION 3");
+    alter(other, "ATTACH PART " + part);
+    assertThat(stored("VALUES (3, 4, 0)")).isZero();
+    assertThat(stored(spanned)).isOne();
   }
 
   @ParameterizedTest
