@@ -149,7 +149,8 @@ public final class DetachRecord {
                       .toList();
               for (PartName part : parts) {
                 // A part that the table had replaced may have rows that were deleted.
-                if (missing.stream().anyMatch(one -> !one.disjoint(part))
+                if (VirtualParts.holds(AttachedBlocks.range(origin), part)
+                    && missing.stream().anyMatch(one -> !one.disjoint(part))
                     && recorded.stream().noneMatch(one -> !one.equals(part) && one.covers(part))) {
                   byRange
                       .computeIfAbsent(AttachedBlocks.range(origin), any -> new ArrayList<>())

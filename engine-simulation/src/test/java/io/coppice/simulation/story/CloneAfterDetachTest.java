@@ -39,4 +39,25 @@ class CloneAfterDetachTest extends TwoReplicas {
     b.sql(ATTACH);
     endsWith(1, 2, 3, 4);
   }
+
+  @Test
+  void aDroppedPartIsNoCopyOfTheDetachedOneThatItSpans() {
+    create("max_replicated_merges_in_queue = 0");
+    a.sql("SYSTEM STOP FETCHES t");
+    for (int x = 1; x <= 3; x++) {
+      insert(b, x);
+    }
+    b.sql("ALTER TABLE t DETACH PART '0_1_1_0'");
+    b.sql("OPTIMIZE TABLE t FINAL");
+    a.sql("SYSTEM START FETCHES t");
+    world.settle();
+    b.stop();
+    a.sql("ALTER TABLE t DROP PARTITION 0");
+    seconds(60);
+    world.keeper().apply(Op.set("/t/replicas/b/is_lost", "1"));
+    b.start();
+    world.settle();
+    b.sql(ATTACH);
+    endsWith(2);
+  }
 }
