@@ -1,11 +1,14 @@
 package io.coppice.replicated.insert;
 
+import io.coppice.coordination.Op;
 import io.coppice.coordination.Read;
 import io.coppice.coordination.SequentialName;
 import io.coppice.coordination.Znode;
 import io.coppice.parts.name.PartName;
 import io.coppice.replicated.log.MutationEntry;
+import io.coppice.replicated.replica.TablePaths;
 import io.coppice.replicated.replica.Tenure;
+import io.coppice.replicated.replica.Znodes;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -119,6 +122,30 @@ public final class StaleIds {
             Map.of(),
             ids.claimant())
         .noting(ids.notes().values().stream().findFirst());
+  }
+
+  /**
+   * Returns whether the id of a copied part is absent, after deleting a stale one. A copy has no
+   * identity besides its files, so a stale id cannot tell a retry from a new statement.
+   */
+  public static boolean freeForCopy(Tenure tenure, String id) {
+    TablePaths table = tenure.paths();
+    for (int attempt = 0; attempt < Znodes.MOST_ATTEMPTS; attempt++) {
+      Znode found = DroppedIds.readLive(tenure, List.of(id)).get(id);
+      if (found == null || !new StaleIds(tenure).isMutated(found, Long.MAX_VALUE)) {
+        return found == null;
+      }
+      // The guard fails if another copy replaces the id after this look.
+      int version = tenure.require(Read.data(table.blocks())).version();
+      if (tenure
+          .session()
+          .get(table.of(id))
+          .filter(now -> now.createdZxid() == found.createdZxid())
+          .isPresent()) {
+        tenure.multi(DedupIds.guarded(table, List.of(Op.delete(table.of(id))), version));
+      }
+    }
+    throw Znodes.overtaken("forget the deduplication id " + table.of(id));
   }
 
   /** The id of which this one is a successor, or else this one. */

@@ -8,7 +8,6 @@ import io.coppice.coordination.Coordinator;
 import io.coppice.coordination.MultiResult.Committed;
 import io.coppice.coordination.Op;
 import io.coppice.coordination.Read;
-import io.coppice.coordination.Znode;
 import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.name.PartName;
@@ -17,9 +16,9 @@ import io.coppice.replicated.insert.DedupIds;
 import io.coppice.replicated.insert.DroppedIds;
 import io.coppice.replicated.insert.MovedParts;
 import io.coppice.replicated.insert.NewPart;
+import io.coppice.replicated.insert.StaleIds;
 import io.coppice.replicated.log.Action;
 import io.coppice.replicated.log.LogEntry;
-import io.coppice.replicated.log.MutationEntry;
 import io.coppice.replicated.queue.QueueEntry;
 import io.coppice.replicated.queue.ReplicationQueue;
 import io.coppice.replicated.queue.VirtualParts;
@@ -410,13 +409,11 @@ public final class Partitions {
           List<Op> ops = new ArrayList<>(List.of(tenure.conversions().await(tenures)));
           if (!replace) {
             tenure.session().sync();
-            tenure.log().pull(); // and with it the mutations
           }
           for (NewPart part :
               copying.of(new PartName(partition, 0, Long.MAX_VALUE, PartName.MAX_LEVEL))) {
-            Optional<String> unused = replace ? Optional.of("") : idOfCopy(tenure, part);
-            if (unused.isPresent()) {
-              String id = unused.get();
+            String id = "blocks/" + partition + "_replace_from_" + part.header().totalChecksumHex();
+            if (replace || StaleIds.freeForCopy(tenure, id)) {
               parts.add(
                   replace || !ids.add(id)
                       ? part
@@ -432,31 +429,6 @@ public final class Partitions {
           return receive(tenure, partition, from, parts, replace, ops)
               .map(committed -> Waiting.Logged.last(ops, committed));
         });
-  }
-
-  /**
-   * The deduplication id for the copy of a part; empty if the statement repeats an earlier copy. An
-   * id from before a mutation of rows says nothing of the present rows, so a second one is used.
-   */
-  private static Optional<String> idOfCopy(Tenure tenure, NewPart part) {
-    String partition = part.like().partition();
-    String first = "blocks/" + partition + "_replace_from_" + part.header().totalChecksumHex();
-    long changed =
-        tenure.log().mutations().entries().values().stream()
-            .filter(MutationEntry::changesRows)
-            .mapToLong(mutation -> mutation.blockNumbers().getOrDefault(partition, 0L))
-            .max()
-            .orElse(0);
-    String second = first + "_" + changed;
-    Map<String, Znode> live = DroppedIds.readLive(tenure, List.of(first, second));
-    boolean repeated =
-        live.values().stream()
-            .anyMatch(
-                id ->
-                    PartName.tryParse(id.text())
-                        .filter(copy -> copy.maxBlock() < changed)
-                        .isEmpty());
-    return repeated ? Optional.empty() : Optional.of(live.isEmpty() ? first : second);
   }
 
   /** MOVE PARTITION TO TABLE: one transaction takes the rows out here and puts them in there. */

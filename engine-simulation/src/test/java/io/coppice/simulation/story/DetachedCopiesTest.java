@@ -27,6 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("extended")
 class DetachedCopiesTest extends TwoReplicas {
   private static final String DETACH = "ALTER TABLE t DETACH PARTITION 0";
+  private static final String COPY = "ALTER TABLE t ATTACH PARTITION 0 FROM s";
   private static final String ATTACH = "ALTER TABLE t ATTACH PARTITION 0";
 
   private void createWith(int... xs) {
@@ -304,6 +305,35 @@ class DetachedCopiesTest extends TwoReplicas {
       endsWith(1);
       b.sql("ALTER TABLE t DELETE WHERE 1");
     }
+  }
+
+  @Test
+  void aCopyIsNoRetryAfterADroppedColumn() {
+    create();
+    a.sql(table("s"));
+    a.sql("INSERT INTO s VALUES (0, 1, 1)");
+    a.sql(COPY);
+    a.sql("ALTER TABLE t DROP COLUMN v");
+    a.sql("ALTER TABLE t ADD COLUMN v Int32");
+    a.sql(COPY);
+    a.sql(COPY);
+    assertThat(a.sql("SELECT v FROM t ORDER BY v")).containsExactly("0", "1");
+  }
+
+  @Test
+  void aCopyIsNoRetryAfterAMutationWhoseEntryIsGone() {
+    create("finished_mutations_to_keep = 1");
+    a.sql(table("s"));
+    a.sql("INSERT INTO s VALUES (0, 1, 1)");
+    a.sql("INSERT INTO t VALUES (1, 2, 2)");
+    a.sql(COPY);
+    a.sql("ALTER TABLE t DELETE WHERE x = 1");
+    a.sql("ALTER TABLE t DELETE IN PARTITION 1 WHERE x = 1");
+    seconds(600);
+    assertThat(world.keeper().paths()).doesNotContain("/t/mutations/0000000000");
+    a.sql(COPY);
+    a.sql(COPY);
+    endsWith(1, 2);
   }
 
   @Test
