@@ -132,6 +132,7 @@ public final class SchemaFollower {
       Znode columns = nodes.get(1);
       Znode after = nodes.get(2);
       if (after.version() == before.version()) {
+        replica.shard().noteSchema(after);
         return new Versioned(
             new TableSchema(after.text(), columns.text()), after.version(), columns.version());
       }

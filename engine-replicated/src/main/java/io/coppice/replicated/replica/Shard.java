@@ -42,6 +42,20 @@ public final class Shard {
   private volatile boolean allCurrent;
   private volatile boolean allReadPartitionIds;
   private volatile boolean oldIds = true;
+  private volatile String schemaId = "";
+
+  /**
+   * Tells the table's versions of its schema from those of a new or restored table at its path.
+   * Empty until the schema has been read.
+   */
+  public String schemaId() {
+    return schemaId;
+  }
+
+  /** Notes the table's znode {@code metadata}. */
+  public void noteSchema(Znode metadata) {
+    schemaId = metadata.createdZxid() + "." + metadata.createdMillis();
+  }
 
   /**
    * Reads the replicas now, and again whenever one joins, leaves, starts or stops, or a part is

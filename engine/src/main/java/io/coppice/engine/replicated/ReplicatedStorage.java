@@ -337,6 +337,16 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
   }
 
   @Override
+  public String schemaMark() {
+    return SchemaMarks.of(table, protocol.tenures());
+  }
+
+  @Override
+  public Optional<MissedChanges> changesSince(String mark) throws IOException {
+    return SchemaMarks.since(table, protocol.tenures(), mark);
+  }
+
+  @Override
   public void droppedDetached() {
     partitions.pruneNotes();
   }

@@ -161,7 +161,7 @@ public final class DetachedHistory {
 
   /** The ALTERs since a FREEZE; empty if the part is of another table, or the log was given up. */
   Optional<List<Command>> since(FrozenPart part, CreateTable now) {
-    String[] position = part.position().split(" ", 2);
+    String[] position = part.position().split(" ", 3);
     int count = Integer.parseInt(position[1]);
     return logId(now)
         .filter(id -> id.equals(position[0]) && count <= log().size())

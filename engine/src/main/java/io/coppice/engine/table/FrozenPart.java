@@ -22,7 +22,8 @@ import java.util.stream.Collectors;
  *
  * @param name the part's name at the FREEZE
  * @param origin is equal for the tables that number their parts together
- * @param position that of the table's {@link DetachedHistory} at the FREEZE
+ * @param position that of the table's {@link DetachedHistory} at the FREEZE, and then its {@link
+ *     ReplicaHooks#schemaMark}
  * @param pending the commands of ALTERs that the part had yet to follow
  * @param create the table's definition after those ALTERs
  */
@@ -59,6 +60,11 @@ record FrozenPart(
             .flatMap(line -> Parser.alterCommands(line).stream())
             .toList(),
         Parser.createTable(String.join("\n", all.subList(blank + 1, all.size()))));
+  }
+
+  String schemaMark() {
+    String[] fields = position.split(" ", 3);
+    return fields.length < 3 ? "" : fields[2];
   }
 
   String text() {

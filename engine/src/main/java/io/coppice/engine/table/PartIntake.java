@@ -141,7 +141,7 @@ public final class PartIntake {
           }
           missed =
               fromAnotherTable(foreign.get().create(), source, foreign.get().pending(), to, name);
-          missed.addAll(history().missedBy(detached));
+          missed.addAll(sinceFrozenElsewhere(foreign.get(), source, detached));
         }
       }
       LoadedPart part = open(copied ? to : from, name, definition);
@@ -365,6 +365,29 @@ public final class PartIntake {
     return history()
         .since(part, table.create())
         .filter(any -> part.name().equals(PartitionCommands.detachedPart(table, detached).text()));
+  }
+
+  /** The ALTERs that a part of another replica has missed. One of another table misses ours. */
+  private List<Command> sinceFrozenElsewhere(
+      FrozenPart part, TableDefinition source, String detached) throws IOException {
+    Optional<ReplicaHooks.MissedChanges> changes =
+        part.name().equals(PartitionCommands.detachedPart(table, detached).text())
+            ? table.hooks().changesSince(part.schemaMark())
+            : Optional.empty();
+    if (changes.isPresent() && changes.get().complete()) {
+      return Recomputation.completed(source, definition, changes.get().commands());
+    }
+    Set<String> keys = TableDependencies.of(source).keyColumns();
+    for (ColumnDefinition column : source.storedColumns()) {
+      if (changes.isPresent() && !allowsLoss && !keys.contains(column.name())) {
+        throw EngineException.of(
+            ErrorCode.INCOMPATIBLE_COLUMNS,
+            "this replica may not know each ALTER since the FREEZE, and one may have dropped or renamed column %s; attach it on the replica that froze it, or match its columns by name with %s = 1",
+            column.name(),
+            ChangeKeys.COPPICE_ALLOW_VALUE_LOSS);
+      }
+    }
+    return history().missedBy(detached);
   }
 
   /** A frozen part whose way to the present definition is not recorded. */

@@ -573,7 +573,8 @@ public final class PartitionCommands {
   /** A table's definition, and the position of its history at that definition. */
   private record Moment(TableState.Present schema, String position) {
     static Moment of(TableState table) throws IOException {
-      return new Moment(table.present(), DetachedHistory.freezing(table));
+      return new Moment(
+          table.present(), DetachedHistory.freezing(table) + " " + table.hooks().schemaMark());
     }
   }
 

@@ -2,6 +2,7 @@ package io.coppice.engine.table;
 
 import io.coppice.engine.runtime.IoAction;
 import io.coppice.engine.store.RestoreList;
+import io.coppice.language.statement.Alter;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.table.TableDefinition;
 import java.io.IOException;
@@ -54,6 +55,23 @@ public interface ReplicaHooks {
   /** A text that all replicas of the table share; empty for a plain table. */
   default String sourceId() {
     return "";
+  }
+
+  /** A text by which each replica finds the ALTERs after the present one; empty if unknown. */
+  default String schemaMark() {
+    return "";
+  }
+
+  /**
+   * What some ALTERs have done to the columns.
+   *
+   * @param complete false if this replica may not know them all
+   */
+  record MissedChanges(List<Alter.Command> commands, boolean complete) {}
+
+  /** The ALTERs since a {@link #schemaMark}; empty if that is of another table. */
+  default Optional<MissedChanges> changesSince(String mark) throws IOException {
+    return Optional.empty();
   }
 
   /** Reports a part that looks damaged. */
