@@ -406,8 +406,7 @@ public final class LocalInserts {
         byPartition.getOrDefault(part.partition(), List.of()).stream()
             .filter(entry -> lastDrop() == lastDrop && !entry.part().disjoint(part))
             .map(entry -> entry.withNote(DeduplicationLog.HOLDER, entry.holder().minBlock()))
-            .map(
-                entry -> isMutated(entry.part()) ? entry.withNote(KnownIds.MUTATED_NOTE, 1) : entry)
+            .map(entry -> entry.withNote(KnownIds.MUTATED_NOTE, 1))
             .map(DeduplicationLog.Entry::text)
             .toList();
   }

@@ -42,7 +42,7 @@ import java.util.stream.Stream;
  *
  * <p>The claim {@code insert1} identifies the whole insert that has brought a block. {@code whole1}
  * marks a block that a view has got whole, and {@code alias1} has the number that its parts share
- * as their holder. {@code mutated1} marks an attached block whose rows had been changed before.
+ * as their holder. {@code mutated1} marks an attached block, whose rows may have been changed.
  *
  * <p>Adjacent records with the same claim {@code together} leave the window with the last of them.
  *
