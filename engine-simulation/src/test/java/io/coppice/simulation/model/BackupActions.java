@@ -139,10 +139,13 @@ final class BackupActions {
             .distinct()
             .toList()
             .equals(List.of(line.text()));
-    // It may not show yet that another replica has just finished the statement.
-    ModelRun.Past last = client.run.history.get(client.run.history.size() - 1);
+    // It may not show yet that another replica has finished the statement.
     boolean stale =
-        last.outcome() == Model.Outcome.ACKNOWLEDGED && last.line().text().equals(line.text());
+        client.run.history.stream()
+            .filter(past -> past.line().text().equals(line.text()))
+            .reduce((earlier, later) -> later)
+            .filter(last -> last.outcome() == Model.Outcome.ACKNOWLEDGED)
+            .isPresent();
     client.observed =
         tables(line).stream()
             .filter(table -> again && !stale)

@@ -226,6 +226,11 @@ final class ModelRun implements AutoCloseable {
             client.observed,
             OptionalInt.empty());
     if (outcome != Outcome.REFUSED) {
+      if (!current
+          && schema.filter(one -> one.fold() != Fold.NONE).isPresent()
+          && copiesAfterOptimize(line)) {
+        throw new Abandoned("a replica copies parts that another has just merged");
+      }
       history.add(new Past(line, task.isPresent() ? Outcome.UNKNOWN : outcome));
     }
     queued.noteSessions();
@@ -240,6 +245,14 @@ final class ModelRun implements AutoCloseable {
       follow();
       machines.restart(machine);
     }
+  }
+
+  /** The model folds rows at an OPTIMIZE, although other replicas merge a moment later. */
+  private boolean copiesAfterOptimize(Line line) {
+    Line last = history.get(history.size() - 1).line();
+    return last.has("OPTIMIZE.*")
+        && !last.machine().equals(line.machine())
+        && last.get("table").equals(line.get(line.has("MOVE TO TABLE") ? "table" : "otherTable"));
   }
 
   private Session session(SimReplica machine) {

@@ -72,6 +72,11 @@ final class RecentRows {
       noteSwitch(line, states);
     }
     record(states, false);
+    if (line.has("DROP PART|DETACH PART") && tables.containsKey(line.get("table"))) {
+      // A replica may remove one copy of a row before it has fetched another.
+      Past past = tables.get(line.get("table"));
+      past.kept.removeIf(serial -> past.maxCounts.get(serial) > 1);
+    }
     tables.values().forEach(past -> past.cleared |= line.has("CLEAR COLUMN"));
     incomplete |= line.commitsInSteps();
   }

@@ -113,7 +113,8 @@ final class Refusals {
     return UNKNOWN_OUTCOME.matcher(text).find()
             || line.commitsInSteps()
             // A RESTORE checks a unique key after it has begun, and then stays unfinished.
-            || (line.has("RESTORE.*") && text.contains("would have two rows with the primary key"))
+            || (line.has(BackupActions.RESTORES)
+                && text.contains("would have two rows with the primary key"))
             || (line.is(Trait.RESUMES) && INTERRUPTED.matcher(text).find())
         ? Outcome.UNKNOWN
         : Outcome.REFUSED;

@@ -29,11 +29,28 @@ public record EarlierAttempts(
   public static final EarlierAttempts UNKNOWN =
       new EarlierAttempts(false, true, false, false, Set.of(), Map.of());
 
-  /** Whether the table has all parts of a block, and views have got each partition by itself. */
-  public boolean wasDivided(int partCount) {
+  /**
+   * Whether views have got each partition of a block by itself. The table has all its parts, or
+   * some from an earlier attempt.
+   */
+  public boolean wasDivided(List<PartIds> parts) {
     return isCertain
-        && notes.size() == partCount
-        && notes.values().stream().allMatch(note -> note.filter(one -> !one.whole()).isPresent());
+        && !notes.isEmpty()
+        && notes.keySet().stream()
+            .allMatch(
+                place ->
+                    notes
+                        .get(place)
+                        .filter(note -> !note.whole())
+                        .filter(
+                            note ->
+                                notes.size() == parts.size()
+                                    || parts
+                                        .get(place)
+                                        .insert()
+                                        .filter(own -> own.matches(note))
+                                        .isPresent())
+                        .isPresent());
   }
 
   /**

@@ -193,7 +193,8 @@ final class ViewInputs {
 
   /** Whether views have got each partition by itself in an earlier attempt. */
   private boolean wasDivided() throws IOException {
-    return feeding == Feeding.DIRECT && earlier().wasDivided(origin().parts().size());
+    return feeding == Feeding.DIRECT
+        && earlier().wasDivided(source.lastIds(origin().parts().size()));
   }
 
   /** The inputs of a view without those for some partitions. */
