@@ -177,7 +177,10 @@ final class Inserts {
     }
     Map<InsertId, InsertId.Use> others = new LinkedHashMap<>(table.ids);
     others.keySet().removeIf(id -> token.isEmpty() || !id.identity().startsWith(token + "#"));
-    others.values().removeIf(use -> use.insert().equals(insert) || use.writer() != 0);
+    others.values().removeIf(use -> use.insert().equals(insert));
+    if (others.values().removeIf(use -> use.writer() != 0) && change.either()) {
+      return; // its own transaction has used the token
+    }
     boolean byPlaces =
         others.values().stream().anyMatch(use -> continues(change, insert, use.insert()));
     if (!byPlaces && isDroppedWhole(change, others, rows)) {
