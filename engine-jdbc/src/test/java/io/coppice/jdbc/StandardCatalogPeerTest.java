@@ -80,6 +80,7 @@ class StandardCatalogPeerTest extends CatalogWalk {
           // ClickHouse may also compute a check beside an argument that is NULL.
           if (!rounded(found).equals(rounded(expected))
               && !UNREADABLE.matcher(query).find()
+              && !found.contains("Intermediate result overflow") // its gcd of the largest BIGINT
               && !(expected.equals("(NULL)") && found.contains("'error "))) {
             differences.add("%s%n  Coppice %s%n  ClickHouse %s".formatted(query, expected, found));
           }

@@ -40,6 +40,11 @@ final class Arithmetic {
     if (Intervals.isOne(a.type()) || Intervals.isOne(b.type())) {
       return new Intervals(calls).binary(function, a, b);
     }
+    if (function.equals("plus")
+        && a.type() instanceof DataType.ArrayType
+        && b.type() instanceof DataType.ArrayType) {
+      throw Refusals.unsupported("+ of two arrays, which DuckDB joins; write || or arrayMap");
+    }
     if (!a.type().isNumber() || !b.type().isNumber()) {
       return calls.call(function, a, b); // of arrays and tuples
     }
