@@ -330,7 +330,10 @@ record MutationPlan(
 
     private void update(Alter.Update update) {
       refresh(update.where());
-      update.assignments().forEach(a -> refresh(a.expression()));
+      for (CreateTable.Assignment assignment : update.assignments()) {
+        refresh(assignment.expression());
+        refresh(Expression.Identifier.of(assignment.column())); // the other rows keep this value
+      }
       TypedExpression where = condition(update.where(), ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT);
       Expression chosen = update.where();
       if (varies(chosen)) { // all columns must change in the same rows

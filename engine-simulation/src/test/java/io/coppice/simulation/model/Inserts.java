@@ -161,11 +161,16 @@ final class Inserts {
       return;
     }
     String token = token(change.call());
+    // A replica that lags can learn of a column within the statement.
+    Schema written =
+        change
+            .step()
+            .schema()
+            .filter(one -> one.fields().keySet().containsAll(columns(change.call())))
+            .orElse(table.schema);
     String form =
         change.call().action().name
-            + columns(change.call()).stream()
-                .map(column -> change.step().schema().orElse(table.schema).field(column).type())
-                .toList();
+            + columns(change.call()).stream().map(column -> written.field(column).type()).toList();
     String insert = token.isEmpty() ? form + rows : rows.toString();
     if (table.detachedIds.entrySet().stream()
         .anyMatch(
@@ -231,6 +236,9 @@ final class Inserts {
             .forEach(
                 (known, some) ->
                     storeOnce(change, known, insert, repeated, mayHaveBlock, some)
+                        .map(
+                            use ->
+                                known.isEmpty() && mayCancel(change, piece) ? use.uncertain() : use)
                         .ifPresent(
                             use -> some.forEach(row -> table.ids.put(idOf.apply(row), use))));
       }
@@ -287,6 +295,13 @@ final class Inserts {
     return false;
   }
 
+  /** Sums of zero leave no part and no id. In other blocks, the same rows are then stored. */
+  private static boolean mayCancel(Change change, List<Map<String, Long>> piece) {
+    return change.table().schema.fold().cancels()
+        && !change.get("blockRows").isEmpty()
+        && piece.stream().mapToLong(row -> row.get("s")).sum() == 0;
+  }
+
   /** Returns what is known of the rows' id afterwards; nothing if the insert has ended before. */
   private static Optional<InsertId.Use> storeOnce(
       Change change,
@@ -301,13 +316,7 @@ final class Inserts {
     } else if (change.completes()) {
       store(change, rows);
       Set<Long> serials = rows.stream().map(row -> row.get("v")).collect(Collectors.toSet());
-      // Sums of zero leave no part and no id. In other blocks, the same rows are then stored.
-      boolean certain =
-          !change.table().schema.fold().cancels()
-              || change.get("blockRows").isEmpty()
-              || rows.stream().mapToLong(row -> row.get("s")).sum() != 0;
-      use =
-          new InsertId.Use(insert, serials, certain, false, false, change.scope(), change.scope());
+      use = new InsertId.Use(insert, serials, true, false, false, change.scope(), change.scope());
     } else {
       return Optional.empty();
     }

@@ -102,6 +102,7 @@ record Line(String machine, int session, boolean java, String text, List<Call> c
     String pair = earlier.action().name + " > " + later.action().name;
     return earlier.action().is(Trait.COMMITS_ALONE)
         || later.action().is(Trait.COMMITS_ALONE)
+        || later.toString().contains("(SELECT ")
         || (pair.matches("RENAME COLUMN > (RENAME|MODIFY) .*|(MODIFY|CLEAR) .* > RENAME COLUMN")
             && !Collections.disjoint(earlier.columns(), later.columns()))
         || pair.matches(

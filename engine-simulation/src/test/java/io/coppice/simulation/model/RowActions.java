@@ -218,7 +218,9 @@ final class RowActions {
       UnaryOperator<Row> matched,
       UnaryOperator<Row> passed) {
     ModelTable table = change.table();
-    table.changeIds(id -> change.names(id.partition()), InsertId.Use::asDisturbed);
+    // The other commands of its mutation may reach all partitions.
+    boolean alone = change.step().line().calls().size() == 1;
+    table.changeIds(id -> !alone || change.names(id.partition()), InsertId.Use::asDisturbed);
     table.change(
         change.reach(),
         row -> {

@@ -149,6 +149,8 @@ final class SchemaActions {
             row.cells().containsKey(from)
                 ? row.with(to, row.cells().get(from)).without(from)
                 : row);
+    // Equal rows for a new column of the former name are other rows.
+    table.changeIds(id -> !id.identity().contains("#"), InsertId.Use::uncertain);
   }
 
   /** Stored values stay as they are, so the engine must refuse a type that cannot hold them. */

@@ -405,7 +405,7 @@ public final class LocalInserts {
     return part ->
         byPartition.getOrDefault(part.partition(), List.of()).stream()
             .filter(entry -> lastDrop() == lastDrop && !entry.part().disjoint(part))
-            .map(entry -> entry.withNote(DeduplicationLog.HOLDER, entry.holder().minBlock()))
+            .map(DeduplicationLog.Entry::fixingHolder)
             .map(entry -> entry.withNote(KnownIds.MUTATED_NOTE, 1))
             .map(DeduplicationLog.Entry::text)
             .toList();

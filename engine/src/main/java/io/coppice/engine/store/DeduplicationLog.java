@@ -38,7 +38,8 @@ import java.util.stream.Stream;
  * the id and the note of each of the block's claims.
  *
  * <p>The targets of views know rows by the name of their source's part. A transaction gives that
- * name only at its commit, so the claim {@code holder} has the block number that they have seen.
+ * name only at its commit, so the claim {@code holder} has the block number that they have seen. An
+ * attached part has that claim too, and {@code level1} with the level of its first name.
  *
  * <p>The claim {@code insert1} identifies the whole insert that has brought a block. {@code whole1}
  * marks a block that a view has got whole, and {@code alias1} has the number that its parts share
@@ -61,6 +62,7 @@ public final class DeduplicationLog implements AutoCloseable {
   private static final Pattern FILE = Pattern.compile("deduplication_log_([1-9][0-9]{0,17})\\.txt");
   private static final String IDENTITY = "identity-1:";
   private static final String CLAIM = "claim-1:";
+  private static final String HOLDER_LEVEL = "level1";
   private static final String TOGETHER = "together";
   private static final Pattern CLAIM_LINE =
       Pattern.compile("2\t[^\t]+\t" + CLAIM + "(\\w+):([0-9]{1,18})");
@@ -107,6 +109,11 @@ public final class DeduplicationLog implements AutoCloseable {
       return withNote(HOLDER, part.minBlock());
     }
 
+    /** The same block, which views know by the same name in whatever part it is. */
+    public Entry fixingHolder() {
+      return withNote(HOLDER, holder().minBlock()).withNote(HOLDER_LEVEL, holder().level());
+    }
+
     /** The same block, which stays in the window as long as the others that name this id. */
     public Entry stayingWith(String first) {
       long hash = SipHash.hash128(first.getBytes(StandardCharsets.UTF_8)).low();
@@ -123,7 +130,9 @@ public final class DeduplicationLog implements AutoCloseable {
     /** The name by which views know its part. */
     public PartName holder() {
       Long number = notes.get(HOLDER);
-      return number == null ? part : new PartName(part.partition(), number, number, 0);
+      return number == null
+          ? part
+          : new PartName(part.partition(), number, number, notes.getOrDefault(HOLDER_LEVEL, 0L));
     }
 
     /** The same block in another part. */
