@@ -249,10 +249,9 @@ final class ModelRun implements AutoCloseable {
 
   /** The model folds rows at an OPTIMIZE, although other replicas merge a moment later. */
   private boolean copiesAfterOptimize(Line line) {
-    Line last = history.get(history.size() - 1).line();
-    return last.has("OPTIMIZE.*")
-        && !last.machine().equals(line.machine())
-        && last.get("table").equals(line.get(line.has("MOVE TO TABLE") ? "table" : "otherTable"));
+    return machines.kind.replicated()
+        && line.has("REPLACE PARTITION|ATTACH FROM|MOVE TO TABLE")
+        && pending.stream().anyMatch(action -> action.name.startsWith("OPTIMIZE"));
   }
 
   private Session session(SimReplica machine) {

@@ -51,6 +51,7 @@ final class Refusals {
           lasting(
               "can't fetch from \\S+, which has a different",
               "A fetched part does not say which keys and indexes wrote it."),
+          lasting("has no DEFAULT that could be removed", "The column has no default."),
           lasting("^TABLE_ALREADY_EXISTS ", "The table is attached."),
           lasting(
               "needs a DEFAULT for what is NULL", "A NULL would have no value in the new type."),
