@@ -2,6 +2,7 @@ package io.coppice.simulation.shared;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.sim.FaultyDisk;
@@ -26,6 +27,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -153,9 +155,15 @@ class SharedStorageSimulationTest {
         .hasMessageContaining("parts that a power cut has torn");
   }
 
+  /** In some seeds another check notices the fault first. The search then goes on. */
   private void requireCaught(UnaryOperator<Coordinator> fault, String finding) {
-    assertThatThrownBy(() -> run(LongStream.range(Seeds.FIXED, SEEDS_TO_CATCH), fault))
-        .hasMessageFindingMatch(finding);
+    Predicate<String> expected = Pattern.compile(finding).asPredicate();
+    Optional<Throwable> caught =
+        LongStream.range(Seeds.FIXED, SEEDS_TO_CATCH)
+            .mapToObj(seed -> catchThrowable(() -> run(LongStream.of(seed), fault)))
+            .filter(failure -> failure != null && expected.test(failure.getMessage()))
+            .findFirst();
+    assertThat(caught).as("a seed that fails with: %s", finding).isPresent();
   }
 
   /** The cleanup finds no children below these znodes. */
