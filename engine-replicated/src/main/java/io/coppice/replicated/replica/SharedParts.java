@@ -36,6 +36,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -416,6 +417,15 @@ public final class SharedParts {
         .filter(one -> VirtualParts.holds(range, one.part()))
         .flatMap(one -> PartList.move(tenure.paths().shared(), one, later).stream())
         .toList();
+  }
+
+  /** The names of the listed parts in {@code detached/}; none unless the table is shared. */
+  public static Set<String> detachedDirectories(Tenure tenure) {
+    return tenure.replica().shared().isEmpty()
+        ? Set.of()
+        : list(tenure).in(State.DETACHED).stream()
+            .map(one -> one.part().text())
+            .collect(Collectors.toSet());
   }
 
   /** DROP DETACHED: retires detached parts for all replicas. */

@@ -18,6 +18,7 @@ import io.coppice.replicated.replica.AttachedBlocks;
 import io.coppice.replicated.replica.DetachRecord;
 import io.coppice.replicated.replica.DetachedNotes;
 import io.coppice.replicated.replica.Replica;
+import io.coppice.replicated.replica.SharedParts;
 import io.coppice.replicated.replica.Tenure;
 import io.coppice.replicated.restore.MissedAlters;
 import io.coppice.replicated.table.ReplicatedTable;
@@ -29,6 +30,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
@@ -92,12 +94,16 @@ final class AttachOnce {
         throw incomplete(ErrorCode.NO_SUCH_DATA_PART, "nothing was attached", gap);
       }
     }
+    Set<String> listed = protocol.tenures().during(SharedParts::detachedDirectories);
+    // Each part on the list of a shared table has rows of its own, so none hides another.
+    PartitionCommands.Origins origins =
+        detached -> readOrigin(detached) + (listed.contains(detached) ? detached : "");
     List<String> chosen = new ArrayList<>();
     int before;
     do {
       before = setAsideCount;
       chosen.clear();
-      for (String detached : PartitionCommands.attachable(table, partition, this::readOrigin)) {
+      for (String detached : PartitionCommands.attachable(table, partition, origins)) {
         if (origin(detached).isEmpty() || admit(detached)) {
           chosen.add(detached);
         }
