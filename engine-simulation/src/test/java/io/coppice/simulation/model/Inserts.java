@@ -172,12 +172,7 @@ final class Inserts {
         change.call().action().name
             + columns(change.call()).stream().map(column -> written.field(column).type()).toList();
     String insert = token.isEmpty() ? form + rows : rows.toString();
-    if (table.detachedIds.entrySet().stream()
-        .anyMatch(
-            id ->
-                id.getKey().identity().startsWith(token + "#")
-                    || rows.stream()
-                        .anyMatch(row -> id.getValue().serials().contains(row.get("v"))))) {
+    if (table.detachedIds.entrySet().stream().anyMatch(id -> mayRepeat(change.call(), id))) {
       table.mayForgetDetachedIds();
     }
     Map<InsertId, InsertId.Use> others = new LinkedHashMap<>(table.ids);
@@ -236,13 +231,25 @@ final class Inserts {
             .forEach(
                 (known, some) ->
                     storeOnce(change, known, insert, repeated, mayHaveBlock, some)
-                        .map(
-                            use ->
-                                known.isEmpty() && mayCancel(change, piece) ? use.uncertain() : use)
+                        .map(use -> mayLeaveNoId(change, known, piece) ? use.uncertain() : use)
                         .ifPresent(
                             use -> some.forEach(row -> table.ids.put(idOf.apply(row), use))));
       }
     }
+  }
+
+  /** Whether an insert has the token of an id, or one of its rows. */
+  private static boolean mayRepeat(Line.Call insert, Map.Entry<InsertId, InsertId.Use> id) {
+    return id.getKey().identity().startsWith(token(insert) + "#")
+        || sent(insert).stream().anyMatch(row -> id.getValue().serials().contains(row.get("v")));
+  }
+
+  /** Whether a statement of a transaction may repeat an insert that came after its snapshot. */
+  static boolean mayRepeatLaterInsert(State state, Line line, int scope) {
+    ModelTable table = state.tables.get(line.get("table"));
+    return table != null
+        && table.ids.entrySet().stream()
+            .anyMatch(id -> !id.getValue().isIn(scope) && mayRepeat(line.calls().get(0), id));
   }
 
   /**
@@ -296,9 +303,10 @@ final class Inserts {
   }
 
   /** Sums of zero leave no part and no id. In other blocks, the same rows are then stored. */
-  private static boolean mayCancel(Change change, List<Map<String, Long>> piece) {
-    return change.table().schema.fold().cancels()
-        && !change.get("blockRows").isEmpty()
+  private static boolean mayLeaveNoId(
+      Change change, Optional<InsertId.Use> known, List<Map<String, Long>> piece) {
+    return known.filter(InsertId.Use::certain).isEmpty()
+        && change.table().schema.fold().cancels()
         && piece.stream().mapToLong(row -> row.get("s")).sum() == 0;
   }
 

@@ -64,6 +64,9 @@ final class Model {
   void applyInTransaction(Step step, int bit, long nowSeconds) {
     branch(
         (state, choices) -> {
+          if (Inserts.mayRepeatLaterInsert(state, step.line(), bit) && choices.getAsBoolean()) {
+            return; // it is dropped now, also if that insert's rows leave before the COMMIT
+          }
           State.Transaction before = state.transactions.get(bit);
           State view = before.view().copy();
           view.runBackgroundWork(nowSeconds);

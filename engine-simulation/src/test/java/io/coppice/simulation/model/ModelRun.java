@@ -45,6 +45,9 @@ final class ModelRun implements AutoCloseable {
   /** The actions whose work may be unfinished. */
   private final Set<Action> pending = new HashSet<>();
 
+  /** The machines that may have yet to run the merge of a finished OPTIMIZE. */
+  private final Set<SimReplica> unmerged = new HashSet<>();
+
   private Optional<PausedStatement> paused = Optional.empty();
   private Optional<Crash> nextCrash = Optional.empty();
   private boolean atRest;
@@ -132,6 +135,7 @@ final class ModelRun implements AutoCloseable {
       throw new Finding(Finding.Kind.IMPOSSIBLE_SUCCESS, e.getMessage());
     }
     reads.check(line);
+    unmerged.removeIf(this::isCurrent);
     if (reads.isSettled() && transactions.isEmpty()) {
       pending.removeIf(action -> !action.name.equals("CREATE VIEW")); // its work never ends
     }
@@ -226,11 +230,7 @@ final class ModelRun implements AutoCloseable {
             client.observed,
             OptionalInt.empty());
     if (outcome != Outcome.REFUSED) {
-      if (!current
-          && schema.filter(one -> one.fold() != Fold.NONE).isPresent()
-          && copiesAfterOptimize(line)) {
-        throw new Abandoned("a replica copies parts that another has just merged");
-      }
+      noteMerges(client, step);
       history.add(new Past(line, task.isPresent() ? Outcome.UNKNOWN : outcome));
     }
     queued.noteSessions();
@@ -248,10 +248,17 @@ final class ModelRun implements AutoCloseable {
   }
 
   /** The model folds rows at an OPTIMIZE, although other replicas merge a moment later. */
-  private boolean copiesAfterOptimize(Line line) {
-    return machines.kind.replicated()
-        && line.has("REPLACE PARTITION|ATTACH FROM|MOVE TO TABLE")
-        && pending.stream().anyMatch(action -> action.name.startsWith("OPTIMIZE"));
+  private void noteMerges(Client client, Step step) {
+    if (step.schema().filter(one -> one.fold() != Fold.NONE).isEmpty()) {
+      return;
+    }
+    if (unmerged.contains(client.machine)
+        && step.line().has("REPLACE PARTITION|ATTACH FROM|MOVE TO TABLE")) {
+      throw new Abandoned("a replica copies parts that another has just merged");
+    }
+    if (step.line().has("OPTIMIZE .*") && RowActions.awaitsMerge(step)) {
+      machines.all.stream().filter(other -> other != client.machine).forEach(unmerged::add);
+    }
   }
 
   private Session session(SimReplica machine) {

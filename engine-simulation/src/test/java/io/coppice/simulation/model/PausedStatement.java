@@ -61,11 +61,17 @@ record PausedStatement(
           waiting.add(pieces.get(2 * i + 1));
         }
       }
-    } else if (!line.get("rows").isEmpty() || (line.calls().size() == 1 && line.has(MUTATIONS))) {
-      // An insert or a mutation takes its number in each partition by itself.
+    } else if (!line.get("rows").isEmpty()
+        || (line.calls().size() == 1 && (line.has(MUTATIONS) || dropsAll(line)))) {
+      // An insert, a mutation or a drop takes its number in each partition by itself.
       pieces = IntStream.range(0, Row.PARTITIONS).mapToObj(step::only).toList();
     }
     return new PausedStatement(client, task, pieces, done, waiting);
+  }
+
+  private static boolean dropsAll(Line line) {
+    return line.has("TRUNCATE|(DROP|DETACH) PARTITION")
+        && line.calls().get(0).partition().isEmpty();
   }
 
   /** Waits for its end. */

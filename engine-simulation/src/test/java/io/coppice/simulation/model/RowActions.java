@@ -284,14 +284,17 @@ final class RowActions {
 
   // Merges
 
+  static boolean awaitsMerge(Step optimize) {
+    return !optimize.line().text().contains("_sync = 0") && optimize.observed().isEmpty();
+  }
+
   /**
    * Whether the statement has returned after its work, and no replica lags. An open transaction
    * needs the states from before that work, because its commit counts as earlier.
    */
   private static boolean hasFinished(Change change) {
     return change.acknowledged()
-        && !change.sets("_sync = 0")
-        && change.step().observed().isEmpty()
+        && awaitsMerge(change.step())
         && change.state().transactions.isEmpty()
         && change.state().paused.isEmpty();
   }
