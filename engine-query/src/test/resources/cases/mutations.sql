@@ -455,7 +455,7 @@ SELECT n FROM logs;
 -- error 48
 -- 2
 
--- case unstored_default_after_an_update: the next command reads it as a query would, and a DELETE stores it so
+-- case unstored_default_after_an_update: the next command reads it as a query would, and an UPDATE or DELETE stores it so
 CREATE TABLE t (p UInt8, k UInt8, u Int8, g Int8) ENGINE = MergeTree PARTITION BY p ORDER BY k;
 INSERT INTO t SELECT number % 3, intDiv(number, 3), 1, 0 FROM numbers(6);
 ALTER TABLE t ADD COLUMN v Int8 DEFAULT u, ADD COLUMN w Int8 DEFAULT v;
@@ -465,7 +465,7 @@ ALTER TABLE t UPDATE u = 3 WHERE p = 1, UPDATE v = 9 WHERE p = 1 AND k = 1;
 ALTER TABLE t UPDATE u = 4 + k WHERE p = 2, DELETE WHERE v = 4;
 SELECT groupArray((p, k, g, v, w)) FROM (SELECT * FROM t ORDER BY p, k);
 -- expect:
--- [(0,0,3,3,3),(0,1,3,3,3),(1,0,0,1,1),(1,1,0,9,9),(2,1,0,5,5)]
+-- [(0,0,3,3,3),(0,1,3,3,3),(1,0,0,3,3),(1,1,0,9,9),(2,1,0,5,5)]
 
 -- case unstored_default_with_an_ephemeral_input: it follows an UPDATE too
 CREATE TABLE t (u Int8, g Int8, e Int8 EPHEMERAL 2) ENGINE = MergeTree ORDER BY tuple();

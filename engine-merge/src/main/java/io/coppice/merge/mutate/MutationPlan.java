@@ -291,10 +291,14 @@ record MutationPlan(
           && !TableDependencies.namesUser(column.expression().orElseThrow());
     }
 
-    /** A classic table keeps the former values, because it must write the bytes of 18.16. */
     private void refreshAll() {
+      table.storedColumns().forEach(column -> refreshToStore(column.name()));
+    }
+
+    /** A classic table keeps the former values, because it must write the bytes of 18.16. */
+    private void refreshToStore(String column) {
       if (table.settings().profile() != TableSettings.Profile.CLASSIC) {
-        table.storedColumns().forEach(column -> refresh(Expression.Identifier.of(column.name())));
+        refresh(Expression.Identifier.of(column));
       }
     }
 
@@ -332,7 +336,7 @@ record MutationPlan(
       refresh(update.where());
       for (CreateTable.Assignment assignment : update.assignments()) {
         refresh(assignment.expression());
-        refresh(Expression.Identifier.of(assignment.column())); // the other rows keep this value
+        refreshToStore(assignment.column()); // the other rows keep this value
       }
       TypedExpression where = condition(update.where(), ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT);
       Expression chosen = update.where();
