@@ -222,9 +222,7 @@ final class BackupActions {
                 && change.step().observed().contains(Map.of(name, 1L))
                 && ((change.step().current() && !change.get("besideRows").isEmpty())
                     || change.either()))
-            || (table.begunRestores.contains(place)
-                && mayKeepReceipts(change.step().line(), table)
-                && change.either());
+            || (table.begunRestores.contains(place) && mayKeepReceipts(change) && change.either());
     if (!resumes
         && table.begunRestores.contains(place)
         && !change.step().observed().isEmpty()
@@ -269,8 +267,10 @@ final class BackupActions {
    * The list of restored parts may outlast an interrupted statement, and then makes a later run add
    * nothing. It stays as long as a statement of two tables may be run again.
    */
-  private static boolean mayKeepReceipts(Line line, ModelTable table) {
-    return table.begunRestores.contains(INTERRUPTED + backupName(line));
+  private static boolean mayKeepReceipts(Change change) {
+    String interrupted = INTERRUPTED + backupName(change.step().line());
+    return change.state().tables.values().stream()
+        .anyMatch(table -> table.begunRestores.contains(interrupted));
   }
 
   /** An emptied partition takes its inserts again. Rows that have cancelled each other may stay. */

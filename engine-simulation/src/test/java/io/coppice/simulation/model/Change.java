@@ -38,6 +38,7 @@ record Change(
         return;
       }
     }
+    state.tables.values().forEach(table -> table.schema.requireInputs());
   }
 
   boolean either() {

@@ -1,6 +1,7 @@
 package io.coppice.simulation.model;
 
 import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.query.Session;
 import io.coppice.simulation.SimReplica;
 import io.coppice.simulation.SimWorld;
@@ -152,6 +153,7 @@ final class ModelRun implements AutoCloseable {
   }
 
   private void prepare(Line line, SimReplica machine) {
+    awaitMerges(line, machine);
     if (line.is(Trait.EVERYWHERE)) {
       release();
       machines.reachAll();
@@ -204,7 +206,10 @@ final class ModelRun implements AutoCloseable {
       error = Optional.of(e);
       outcome = client.changed ? Outcome.UNKNOWN : Refusals.outcome(line, e);
       machines.world.trace(() -> Refusals.text(e));
-      if (rested && !crashes) {
+      // A replica can assign a merge at any time.
+      if (rested
+          && !crashes
+          && (e.code() != ErrorCode.PART_IS_TEMPORARILY_LOCKED || isCurrent(machine))) {
         Refusals.Lasting listed =
             Refusals.listed(e)
                 .orElseThrow(() -> new Finding(Finding.Kind.LASTING_REFUSAL, Refusals.text(e), e));
@@ -252,12 +257,18 @@ final class ModelRun implements AutoCloseable {
     if (step.schema().filter(one -> one.fold() != Fold.NONE).isEmpty()) {
       return;
     }
-    if (unmerged.contains(client.machine)
-        && step.line().has("REPLACE PARTITION|ATTACH FROM|MOVE TO TABLE")) {
-      throw new Abandoned("a replica copies parts that another has just merged");
-    }
     if (step.line().has("OPTIMIZE .*") && RowActions.awaitsMerge(step)) {
       machines.all.stream().filter(other -> other != client.machine).forEach(unmerged::add);
+    }
+  }
+
+  /** A copy that is made in that moment would have the rows that the model has folded. */
+  private void awaitMerges(Line line, SimReplica machine) {
+    if (unmerged.contains(machine)
+        && line.has("REPLACE PARTITION|ATTACH FROM|MOVE TO TABLE")
+        && !machines.world.runUntil(
+            Duration.ofSeconds(2), () -> !machine.up() || machines.isCurrent(machine))) {
+      throw new Abandoned("a replica copies parts that another has just merged");
     }
   }
 

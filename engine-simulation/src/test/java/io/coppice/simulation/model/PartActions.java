@@ -299,7 +299,7 @@ final class PartActions {
         client.changed = true;
       }
     }
-    if (client.machines.kind.storage() == Script.Storage.REPLICATED) {
+    if (client.machines.kind.replicated()) {
       // A replica names only its own parts. This fails if another replica has more.
       client.send(client.line.text().replace("PART 'each'", "PARTITION ALL"));
     }

@@ -58,6 +58,11 @@ final class Refusals {
           lasting(
               "has producers of its own",
               "The rows of one producer would pass for those of the other."),
+          lasting(
+              "^INVALID_PARTITION_VALUE .* expected 0", "The view's target has no partition key."),
+          lasting(
+              "it is unknown which of its rows",
+              "Another table has taken the name under which a producer wrote."),
           lasting("has no producer", "There is no such producer."),
           lasting(
               "have different (secondary indices|projections)",

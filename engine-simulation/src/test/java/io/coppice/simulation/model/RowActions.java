@@ -69,7 +69,7 @@ final class RowActions {
             .does(RowActions::materialize),
         mutation("MATERIALIZE TTL", TTL, 1, "MATERIALIZE TTL{inPartition}")
             .when(Draws::expires)
-            .does(RowActions::requireExpired),
+            .does(RowActions::materializeTtl),
         optimize("OPTIMIZE", 2, "OPTIMIZE TABLE {table}"),
         optimize("OPTIMIZE FINAL", 3, "OPTIMIZE TABLE {table} FINAL").does(RowActions::merge),
         optimize("OPTIMIZE PARTITION", 2, "OPTIMIZE TABLE {table} PARTITION {partition} FINAL")
@@ -311,6 +311,13 @@ final class RowActions {
         && change.step().current()
         && change.step().line().calls().size() == 1) {
       require(change, state -> KeyRows.isExpired(state, schema, change.step().beginSeconds()));
+    }
+  }
+
+  /** A mutation rolls up the rows of each part by themselves. */
+  private static void materializeTtl(Change change) {
+    if (change.table().schema.ttl().filter(Schema.Ttl::rollsUp).isEmpty()) {
+      requireExpired(change);
     }
   }
 

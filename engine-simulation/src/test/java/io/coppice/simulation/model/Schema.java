@@ -95,6 +95,13 @@ record Schema(SortedMap<String, Field> fields, Fold fold, Optional<Ttl> ttl) {
     return fields.get(name);
   }
 
+  /** The engine accepts a definition only if it has the columns that its defaults read. */
+  void requireInputs() {
+    for (Field one : fields.values()) {
+      one.formula().map(Formula::column).filter(input -> !input.isEmpty()).ifPresent(this::field);
+    }
+  }
+
   Schema with(Field field) {
     SortedMap<String, Field> changed = new TreeMap<>(fields);
     changed.put(field.name(), field);

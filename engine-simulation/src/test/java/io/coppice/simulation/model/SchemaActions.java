@@ -121,11 +121,6 @@ final class SchemaActions {
                 change.get("kindName"),
                 change.get("formula")));
     Impossible.unless(!table.schema.fields().containsKey(field.name()), "the column exists");
-    field
-        .formula()
-        .map(Formula::column)
-        .filter(one -> !one.isEmpty())
-        .ifPresent(table.schema::field);
     table.alter(table.schema.with(field), UnaryOperator.identity());
   }
 
