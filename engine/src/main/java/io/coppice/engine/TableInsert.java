@@ -795,12 +795,20 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
     FormerOrigin origin = formerOrigin().get();
     List<PartIds> former = ids(parts, token, origin.keys(), origin.holders());
     List<PartIds> whole = ids(parts, token.map(origin::token), origin.keys(), origin.holders());
+    // Before a MODIFY QUERY, the view may have got the whole block with its empty parts.
+    List<PartIds> withEmptyParts =
+        origin.whole().isEmpty() || origin.holders().equals(sourceHolders)
+            ? whole
+            : ids(parts, token.map(origin::token), origin.keys(), sourceHolders);
     return IntStream.range(0, own.size())
         .mapToObj(
             i ->
                 origin.written()
                     ? own.get(i).alsoWriting(former.get(i))
-                    : own.get(i).orKnownAs(former.get(i)).orKnownAs(whole.get(i)))
+                    : own.get(i)
+                        .orKnownAs(former.get(i))
+                        .orKnownAs(whole.get(i))
+                        .orKnownAs(withEmptyParts.get(i)))
         .toList();
   }
 

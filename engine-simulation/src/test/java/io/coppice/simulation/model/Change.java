@@ -1,5 +1,6 @@
 package io.coppice.simulation.model;
 
+import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
@@ -39,6 +40,12 @@ record Change(
       }
     }
     state.tables.values().forEach(table -> table.schema.requireInputs());
+  }
+
+  /** Whether no further command of the statement follows. */
+  boolean isLast() {
+    List<Line.Call> calls = step.line().calls();
+    return call.equals(calls.get(calls.size() - 1));
   }
 
   boolean either() {

@@ -121,6 +121,10 @@ final class SchemaActions {
                 change.get("kindName"),
                 change.get("formula")));
     Impossible.unless(!table.schema.fields().containsKey(field.name()), "the column exists");
+    String input = field.formula().map(Formula::column).orElse("");
+    if (!input.isEmpty() && !table.schema.fields().containsKey(input) && !change.isLast()) {
+      throw new Abandoned("a default reads a missing column until a later command");
+    }
     table.alter(table.schema.with(field), UnaryOperator.identity());
   }
 
@@ -128,9 +132,8 @@ final class SchemaActions {
     ModelTable table = change.table();
     String column = table.schema.field(change.get("column")).name();
     // A later command of the statement may drop what reads the column.
-    List<Line.Call> calls = change.step().line().calls();
     Impossible.unless(
-        !change.call().equals(calls.get(calls.size() - 1))
+        !change.isLast()
             || table.schema.fields().keySet().stream()
                 .noneMatch(other -> table.schema.reads(other, column)),
         "a default reads the column");

@@ -29,6 +29,11 @@ public record EarlierAttempts(
   public static final EarlierAttempts UNKNOWN =
       new EarlierAttempts(false, true, false, false, Set.of(), Map.of());
 
+  /** Whether a view has got the block only as a whole. */
+  public boolean wasWhole() {
+    return notes.values().stream().flatMap(Optional::stream).anyMatch(BlockNote::whole);
+  }
+
   /**
    * Whether views have got each partition of a block by itself. The table has all its parts, or
    * some from an earlier attempt.

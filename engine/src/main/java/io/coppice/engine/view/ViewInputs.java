@@ -178,7 +178,8 @@ final class ViewInputs {
         return whole(wholeToken(token));
       }
       // MODIFY QUERY may have come between the attempts.
-      if (feeding == Feeding.DIRECT && !source.hasEmptyParts() && earlier().hasRows()) {
+      if (feeding == Feeding.DIRECT
+          && (source.hasEmptyParts() ? earlier().wasWhole() : earlier().hasRows())) {
         former = Optional.of(wholeToken(token));
       }
     }
