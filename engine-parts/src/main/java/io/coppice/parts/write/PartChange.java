@@ -29,7 +29,7 @@ import java.util.stream.Stream;
  * <p>Immutable.
  *
  * @param columns those that stay, by their new names, in the order that the part has them
- * @param gone the names of those that do not
+ * @param gone the names of those that do not, and the names that later commands give in their place
  * @param droppedIndexes skip indexes whose files go
  * @param ttl whether the times of rows are found out anew
  * @param droppedProjections projections whose directories go
@@ -179,8 +179,13 @@ public record PartChange(
   private PartChange renamed(String from, String to) {
     Map<String, Column> changed = new LinkedHashMap<>();
     columns.forEach((name, column) -> changed.put(name.equals(from) ? to : name, column));
+    // The table's indexes and projections name a column as it is called now.
+    Set<String> lost = new TreeSet<>(gone);
+    if (gone.contains(from) && !columns.containsKey(from)) {
+      lost.add(to);
+    }
     return new PartChange(
-        changed, gone, withImplicitIndexes(List.of(from, to)), ttl, droppedProjections);
+        changed, lost, withImplicitIndexes(List.of(from, to)), ttl, droppedProjections);
   }
 
   /** An implicit index is named after its column, and must not serve another of that name. */
