@@ -182,11 +182,23 @@ final class ModelTable {
         && alterations.stream().anyMatch(one -> one.before().equals(former));
   }
 
+  /** A table with a former schema of this one, after the ALTERs that this one has had since. */
+  ModelTable alteredAlike(ModelTable other) {
+    ModelTable altered = other.copy();
+    since(other.schema).forEach(missed -> altered.move(row -> true, missed.follow()));
+    altered.schema = schema;
+    return altered;
+  }
+
+  private List<Alteration> since(Schema former) {
+    int first = alterations.stream().map(Alteration::before).toList().lastIndexOf(former);
+    return alterations.subList(first, alterations.size());
+  }
+
   /** Adds a row that was written for a former schema, and follows the ALTERs since. */
   void addLate(Row row, Schema former) {
-    int first = alterations.stream().map(Alteration::before).toList().lastIndexOf(former);
     KeyRows rows = KeyRows.NONE.plus(row);
-    for (Alteration missed : alterations.subList(first, alterations.size())) {
+    for (Alteration missed : since(former)) {
       rows = rows.map(missed.follow());
     }
     keys.merge(row.key(), rows, KeyRows::plus);

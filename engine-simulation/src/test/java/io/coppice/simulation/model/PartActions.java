@@ -311,6 +311,13 @@ final class PartActions {
   private static void copy(Change change, boolean deduplicates) {
     ModelTable source = change.source().table(change.get("otherTable"));
     ModelTable table = change.table();
+    // A replica that has yet to follow an ALTER accepts the parts, and alters them too.
+    if (table.replicated()
+        && !change.step().current()
+        && table.hasHad(source.schema)
+        && change.either()) {
+      source = table.alteredAlike(source);
+    }
     Set<Long> present =
         table.schema.fold() != Fold.NONE || table.schema.expires()
             ? Set.copyOf(table.additions.keySet())
