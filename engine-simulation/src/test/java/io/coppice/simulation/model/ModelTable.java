@@ -143,7 +143,9 @@ final class ModelTable {
       Schema.Field own = schema.fields().get(field.name());
       if (own == null || own.kind() == Kind.ALIAS || field.kind() == Kind.ALIAS) {
         adopted = adopted.without(field.name());
-      } else if (!own.equals(field)) {
+      } else if (former.fields().values().stream()
+          .filter(one -> one.equals(field) || former.reads(field.name(), one.name()))
+          .anyMatch(one -> !one.equals(schema.fields().get(one.name())))) {
         adopted = adopted.with(field.name(), former.value(row, field.name()));
       }
     }

@@ -322,9 +322,15 @@ final class PartActions {
         table.schema.fold() != Fold.NONE || table.schema.expires()
             ? Set.copyOf(table.additions.keySet())
             : table.rows().filter(Row::active).map(Row::serial).collect(Collectors.toSet());
+    // A replica copies one partition after another, so an error may leave the second out.
+    boolean partly =
+        table.replicated()
+            && !change.acknowledged()
+            && change.call().partition().isEmpty()
+            && change.either();
     table.addFrom(
         source,
-        change.reach(),
+        change.reach().and(row -> !partly || row.partition() == 0),
         row -> row.withSnapshots(change.scope()),
         row -> deduplicates && present.contains(row.serial()));
     if (change.call().partition().isEmpty() && !source.positions.isEmpty()) {
