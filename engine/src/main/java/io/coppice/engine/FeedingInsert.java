@@ -312,6 +312,9 @@ public abstract class FeedingInsert implements StorageInsert {
     return Optional.empty();
   }
 
+  /** Throws if a {@link #local} commit would now repeat a unique key. */
+  public void checkKeys() throws IOException {}
+
   /** Takes the last block, and frees the memory for blocks. */
   public abstract void prepareOwn() throws IOException;
 

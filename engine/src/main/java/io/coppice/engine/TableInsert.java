@@ -186,6 +186,10 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
     default Optional<PlainCommit> staged(List<WrittenPart> written) {
       return Optional.empty();
     }
+
+    /** Throws if the table has a unique key, and would refuse the parts now. */
+    @Internal
+    default void checkKeys(List<WrittenPart> written) throws IOException {}
   }
 
   /**
@@ -575,6 +579,14 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
   @Override
   public Optional<PlainCommit> staged() {
     return commit.staged(builder.written()).filter(staged -> !staged.written().isEmpty());
+  }
+
+  @Internal
+  @Override
+  public void checkKeys() throws IOException {
+    if (local()) { // the keys of a retry are no duplicates
+      commit.checkKeys(builder.written());
+    }
   }
 
   @Internal

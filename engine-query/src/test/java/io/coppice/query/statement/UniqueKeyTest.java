@@ -234,6 +234,18 @@ class UniqueKeyTest {
 
   @Test
   @Tag("extended")
+  void aTargetThatCommitsFirstGetsNoRefusedRow() throws IOException {
+    plain.update("CREATE TABLE kept (id Int32) ENGINE = MergeTree ORDER BY id");
+    plain.update(
+        "CREATE TABLE buffered AS kept ENGINE = Buffer(default, kept, 1, 999, 999, 99, 99, 9999, 9999)");
+    plain.update("CREATE MATERIALIZED VIEW feed TO buffered AS SELECT id FROM t");
+    plain.update("INSERT INTO t VALUES (1, 0)");
+    assertDuplicate(() -> plain.update("INSERT INTO t VALUES (1, 0), (2, 0)"));
+    assertThat(plain.query(Integer.class, "SELECT id FROM buffered")).containsExactly(1);
+  }
+
+  @Test
+  @Tag("extended")
   void holdsForLargeInsertsOfEachOrder() throws IOException {
     for (String order : List.of("id", "id DESC")) {
       standard.update(

@@ -25,9 +25,11 @@ import io.coppice.parts.write.WrittenPart;
 import io.coppice.replicated.producer.PositionChange;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
@@ -145,6 +147,16 @@ public final class LocalInserts {
     Lock lock =
         UniqueKey.holds(table.create()) ? table.commits().writeLock() : table.commits().readLock();
     return new PlainCommit(table, added, lock, following, publication);
+  }
+
+  /** Checks a unique key ahead of the commit, which checks it again under its lock. */
+  public void checkKeys(String temporary, List<WrittenPart> written) throws IOException {
+    if (UniqueKey.holds(table.create()) && !written.isEmpty()) {
+      Map<PartName, String> added = new LinkedHashMap<>();
+      written.forEach(
+          part -> added.put(numbered(part.name()), PlainCommit.prefix(temporary) + part.name()));
+      UniqueKey.checkNow(table, added, Map.of(), Set.of());
+    }
   }
 
   /** Lets a part follow the ALTERs that it has missed. */

@@ -229,6 +229,11 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
         }
         return planned;
       }
+
+      @Override
+      public void checkKeys(List<WrittenPart> written) throws IOException {
+        localInserts.checkKeys(temporary, written);
+      }
     };
   }
 

@@ -639,6 +639,7 @@ public final class ViewFeed implements GatheredBlock.Observer {
     Set<FeedingInsert> committed = new HashSet<>(List.of(source));
     try (ViewCommitGate.Pass pass = table.context().resources().viewCommits().enter();
         JointPublications.Publication publication = table.context().publications().begin()) {
+      checkKeysAhead();
       if (targetsFirst) {
         for (Delivery delivery : deliveries) {
           attempt(delivery.branch(), delivery.insert()::commit);
@@ -652,6 +653,17 @@ public final class ViewFeed implements GatheredBlock.Observer {
       return result;
     } catch (EngineException e) {
       throw anyCommitted ? SendErrors.afterStoring(e) : e;
+    }
+  }
+
+  /** Where the tables commit one by one, none may get the rows that a unique key will refuse. */
+  private void checkKeysAhead() throws IOException {
+    if (!targetsFirst && source.local() && tree().stream().allMatch(one -> one.insert().local())) {
+      return;
+    }
+    source.checkKeys();
+    for (Delivery delivery : tree()) {
+      attempt(delivery.branch(), delivery.insert()::checkKeys);
     }
   }
 
