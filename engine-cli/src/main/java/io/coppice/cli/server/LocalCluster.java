@@ -2,16 +2,14 @@ package io.coppice.cli.server;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.net.PortClaims;
 import io.coppice.cli.options.S3Options;
 import io.coppice.keeper.Keeper;
 import io.coppice.server.CoppiceServer;
 import io.coppice.server.loopback.LoopbackCluster;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
@@ -96,16 +94,8 @@ public final class LocalCluster implements AutoCloseable {
     if (first != 0) {
       return IntStream.range(first, first + count).boxed().toList();
     }
-    List<ServerSocket> free = new ArrayList<>();
-    try {
-      while (free.size() < count) {
-        free.add(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
-      }
-      return free.stream().map(ServerSocket::getLocalPort).toList();
-    } finally {
-      for (ServerSocket socket : free) {
-        socket.close();
-      }
+    try (PortClaims free = new PortClaims()) {
+      return free.next(count);
     }
   }
 
