@@ -185,6 +185,9 @@ final class SchemaActions {
         "the defaults form a cycle");
     boolean renews = kind == Kind.ALIAS && !formula.equals(old.formula());
     table.alter(altered, row -> renews ? altered.renewed(row, old.name()) : row);
+    if (renews) {
+      table.changeIds(id -> true, InsertId.Use::asDisturbed);
+    }
   }
 
   private static void setColumnTtl(Change change, String placeholder, Optional<Formula> time) {
