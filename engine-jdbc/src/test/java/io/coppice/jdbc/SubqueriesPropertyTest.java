@@ -26,6 +26,13 @@ class SubqueriesPropertyTest {
       "SET standard_sql = 0, join_use_nulls = 1, group_by_use_nulls = 1, aggregate_functions_null_for_empty = 1";
 
   private final List<String> differences = new ArrayList<>();
+
+  /**
+   * The differences from DuckDB in queries that H2 cannot run. DuckDB is wrong in a few, so one may
+   * pass here. {@link #agreesWithPostgres} judges the same queries.
+   */
+  private final List<String> undecided = new ArrayList<>();
+
   private int compared;
 
   @ParameterizedTest
@@ -61,6 +68,8 @@ class SubqueriesPropertyTest {
   private void requireAgreement(int rounds) {
     System.out.printf("%s seeds from %s, %s queries compared%n", rounds, Seeds.seed(), compared);
     assertThat(String.join("\n", differences)).isEmpty();
+    undecided.forEach(difference -> System.out.println("Note: left to PostgreSQL: " + difference));
+    assertThat(undecided).hasSizeLessThan(2);
     assertThat(compared).isGreaterThan(rounds * QUERIES / 2);
   }
 
@@ -89,12 +98,17 @@ class SubqueriesPropertyTest {
         boolean unreliable = first != second && sql.contains(", ())") && !found.equals(expected);
         if (fails || !(expected.equals(ComparedDatabase.ERROR) || unreliable)) {
           compared++;
-          if (fails
-              || !found.equals(expected)
-                  && !found.equals(second.answer(sql.replace(" DISTINCT (", " (")))) {
-            differences.add(
-                "-Dcoppice.seed=%s: %s%nexpected %s%nfound    %s"
-                    .formatted(seed, sql, expected, fails ? coppice.lastError() : found));
+          if (!fails && found.equals(expected)) {
+            continue;
+          }
+          String decided = second.answer(sql.replace(" DISTINCT (", " ("));
+          if (fails || !found.equals(decided)) {
+            (fails || first == second || !decided.equals(ComparedDatabase.ERROR)
+                    ? differences
+                    : undecided)
+                .add(
+                    "-Dcoppice.seed=%s: %s%nexpected %s%nfound    %s"
+                        .formatted(seed, sql, expected, fails ? coppice.lastError() : found));
           }
         }
       }
