@@ -20,6 +20,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -237,12 +238,14 @@ class RandomSplitsTest {
       db.run(
           "CREATE TABLE t (k UInt32, v UInt32) ENGINE = ReplacingMergeTree ORDER BY k SETTINGS index_granularity = 16, old_parts_lifetime = 0");
       int inserts = Sweep.size(12, 300);
+      AtomicInteger acknowledged = new AtomicInteger();
       Future<?> writing =
           other.submit(
               () -> {
                 for (int i = 0; i < inserts; i++) {
+                  db.run("INSERT INTO t SELECT number + %s, 0 FROM numbers(20)".formatted(20 * i));
+                  acknowledged.addAndGet(20);
                   db.run(
-                      "INSERT INTO t SELECT number + %s, 0 FROM numbers(20)".formatted(20 * i),
                       i % 3 == 0
                           ? "OPTIMIZE TABLE t"
                           : "ALTER TABLE t UPDATE v = v + 1 WHERE k % 2");
@@ -250,12 +253,16 @@ class RandomSplitsTest {
                 return null;
               });
       int seen = 0;
+      int seenByEngine = 0;
       while (seen < 20 * inserts) {
         if (writing.isDone()) {
           writing.get();
         }
+        boolean byEngine = random.nextBoolean();
+        // The directory has a new part a moment before the engine shows and acknowledges it.
+        int least = Math.max(acknowledged.get(), byEngine ? seenByEngine : seen);
         TableScan scan =
-            random.nextBoolean()
+            byEngine
                 ? db.engine.table("t").newScan()
                 : ScanCatalog.ofDirectory(directory).newScan("default", "t");
         try (ScanPlan plan =
@@ -264,8 +271,9 @@ class RandomSplitsTest {
               db.rowsOfCopies(plan).stream().map(Integer::valueOf).sorted().toList();
           assertThat(keys).isEqualTo(IntStream.range(0, keys.size()).boxed().toList());
           assertThat(keys.size() % 20).isZero();
-          assertThat(keys.size()).isGreaterThanOrEqualTo(seen);
-          seen = keys.size();
+          assertThat(keys.size()).isGreaterThanOrEqualTo(least);
+          seen = Math.max(seen, keys.size());
+          seenByEngine = byEngine ? keys.size() : seenByEngine;
         }
       }
       writing.get();
