@@ -166,7 +166,7 @@ final class Checkers {
     return copies.stream().filter(copy -> copy.paths().equals(paths)).count();
   }
 
-  private static Optional<String> leftFiles(Copy copy) {
+  private Optional<String> leftFiles(Copy copy) {
     Set<String> expected =
         new HashSet<>(
             List.of(
@@ -182,6 +182,9 @@ final class Checkers {
                 Watermark.FILE,
                 HeldPositions.FILE));
     copy.active().forEach(part -> expected.add(part.text()));
+    if (!Znodes.text(keeper.get(copy.paths().root() + "/" + TablePaths.RESTORES)).isEmpty()) {
+      expected.add("unfinished_restores.txt");
+    }
     try {
       return copy.table().directory().list("").stream()
           .map(Disk.Entry::name)

@@ -175,6 +175,18 @@ public final class TableDependencies {
   }
 
   /**
+   * The columns after whose change a part carries out a TTL rule again. A part's times leave out
+   * the values that have expired, so they cannot show that such a value was set again.
+   */
+  public Set<String> ttlTriggers(TableDefinition.TtlRule rule) {
+    Set<String> names = ttlInputs(rule);
+    if (rule.kind() == TableDefinition.TtlKind.COLUMN) {
+      names.add(rule.column());
+    }
+    return names;
+  }
+
+  /**
    * The skip indexes whose values may differ once some columns have other values.
    *
    * @param stored whether a part stores a column; it computes the others when they are read

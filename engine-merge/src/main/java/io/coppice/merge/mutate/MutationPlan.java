@@ -458,7 +458,7 @@ record MutationPlan(
       boolean expires = false;
       boolean found = false;
       for (TableDefinition.TtlRule rule : table.ttl()) {
-        boolean affected = !Collections.disjoint(dependencies.ttlInputs(rule), updated);
+        boolean affected = !Collections.disjoint(dependencies.ttlTriggers(rule), updated);
         if (!ttl && !affected) {
           continue;
         }

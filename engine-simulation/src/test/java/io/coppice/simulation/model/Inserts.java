@@ -89,12 +89,31 @@ final class Inserts {
     for (int partition = 0; partition < Row.PARTITIONS; partition++) {
       int wanted = partition;
       List<Map<String, Long>> piece =
-          rows.stream().filter(row -> Row.partitionOf(row.get("k")) == wanted).toList();
-      if (!piece.isEmpty() && change.step().piece().orElse(wanted) == wanted) {
+          rows.stream()
+              .filter(row -> Row.partitionOf(row.get("k")) == wanted && isInStep(change, row))
+              .toList();
+      if (!piece.isEmpty()) {
         pieces.add(piece);
       }
     }
     return pieces;
+  }
+
+  /** The pieces of a paused insert are numbered by block, and then by partition. */
+  private static boolean isInStep(Change change, Map<String, Long> row) {
+    int block = Math.max(0, sent(change.call()).indexOf(row)) / blockRows(change.call());
+    int piece = block * Row.PARTITIONS + Row.partitionOf(row.get("k"));
+    return change.step().piece().orElse(piece) == piece;
+  }
+
+  private static int blockRows(Line.Call call) {
+    return call.get("blockRows").isEmpty()
+        ? Math.max(1, sent(call).size())
+        : call.get("blockRows").charAt(0) - '0';
+  }
+
+  static int blockCount(Line.Call call) {
+    return Math.max(0, sent(call).size() - 1) / blockRows(call) + 1;
   }
 
   private static void store(Change change, List<Map<String, Long>> rows) {
@@ -186,8 +205,7 @@ final class Inserts {
     if (!byPlaces && isDroppedWhole(change, others, rows)) {
       return;
     }
-    int blockRows =
-        change.get("blockRows").isEmpty() ? rows.size() : change.get("blockRows").charAt(0) - '0';
+    int blockRows = blockRows(change.call());
     boolean repeated = table.ids.values().stream().anyMatch(use -> use.insert().equals(insert));
     // An asynchronous insert is known by its whole block, unless its first attempt has fed a view.
     boolean gathered =

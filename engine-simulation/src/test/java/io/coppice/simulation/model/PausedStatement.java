@@ -63,8 +63,9 @@ record PausedStatement(
       }
     } else if (!line.get("rows").isEmpty()
         || (line.calls().size() == 1 && (line.has(MUTATIONS) || dropsAll(line)))) {
-      // An insert, a mutation or a drop takes its number in each partition by itself.
-      pieces = IntStream.range(0, Row.PARTITIONS).mapToObj(step::only).toList();
+      // A block of an insert, a mutation or a drop takes its number in each partition by itself.
+      int blocks = Inserts.blockCount(line.calls().get(0));
+      pieces = IntStream.range(0, blocks * Row.PARTITIONS).mapToObj(step::only).toList();
     }
     return new PausedStatement(client, task, pieces, done, waiting);
   }

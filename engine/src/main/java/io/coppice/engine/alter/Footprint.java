@@ -109,6 +109,9 @@ public record Footprint(
     for (ColumnDefinition column : table.storedColumns()) {
       if (column.expression().isPresent() && !isStored.test(column.name())) {
         reads.addAll(dependencies.named(column.expression().get()));
+        if (!dependencies.renewedAfter(Set.of(column.name()), any -> true).isEmpty()) {
+          reads.add(column.name()); // MATERIALIZE COLUMN renews its readers only if it is unstored
+        }
       }
     }
     return new Footprint(inputs(dependencies, reads), Set.of(), false, false, false);

@@ -27,7 +27,7 @@ public final class PendingExpiry {
     TableDependencies dependencies = TableDependencies.of(table);
     return commands.stream().anyMatch(Alter.MaterializeTtl.class::isInstance)
         || table.ttl().stream()
-            .map(rule -> dependencies.closure(dependencies.ttlInputs(rule), column -> true))
+            .map(rule -> dependencies.closure(dependencies.ttlTriggers(rule), column -> true))
             .anyMatch(
                 inputs -> !Collections.disjoint(inputs, Footprint.of(commands, table).writes()));
   }

@@ -8,6 +8,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Replication;
 import io.coppice.engine.alter.Alteration;
 import io.coppice.engine.alter.EnumChanges;
+import io.coppice.engine.alter.Footprint;
 import io.coppice.engine.store.Patches;
 import io.coppice.expression.convert.ValueLoss;
 import io.coppice.language.expression.Expression;
@@ -332,8 +333,15 @@ public final class AlterPreflight {
     }
   }
 
-  private void requireComputedKept(LoadedPart old, Alteration alteration, TableDefinition after)
+  /** What the ALTER clears or renews is computed too. */
+  private void requireComputedKept(LoadedPart part, Alteration alteration, TableDefinition after)
       throws IOException {
+    List<Command> clears =
+        alteration.mutation().stream()
+            .filter(Alter.ClearElement.class::isInstance)
+            .filter(clear -> table.concerns(clear, PartName.parseAny(part.name()), before))
+            .toList();
+    LoadedPart old = clears.isEmpty() ? part : part.without(Footprint.of(clears, before).writes());
     for (Alter.ModifyColumn modify : conversions(alteration, after)) {
       ColumnDefinition from = before.column(modify.column().name()).orElseThrow();
       ColumnDefinition to = after.column(from.name()).orElseThrow();
