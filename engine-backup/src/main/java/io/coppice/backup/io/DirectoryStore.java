@@ -77,7 +77,9 @@ public final class DirectoryStore implements FileStore {
   /** Other disks are used by one thread, so that the order of operations is reproducible. */
   @Override
   public int parallelism() {
-    return disk instanceof LocalDisk || disk.requestThreads().isPresent() ? LOCAL_THREADS : 1;
+    return disk.underlying() instanceof LocalDisk || disk.requestThreads().isPresent()
+        ? LOCAL_THREADS
+        : 1;
   }
 
   @Override

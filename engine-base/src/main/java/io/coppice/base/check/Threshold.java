@@ -348,6 +348,15 @@ public enum Threshold {
   /** A mutation that would spare fewer parts renames them all, as ClickHouse does. */
   MUTATION_SPARED_PARTS(16, 1, 4),
 
+  /** A larger new part is written to the disk, and not to the redo log. */
+  BUFFERED_PART_BYTES(256 << 10, 16, 2048),
+
+  /** With more commits in a second, a table's small parts wait in memory for their merges. */
+  BUSY_COMMITS(20, 0, 4),
+
+  /** A redo log that has grown by more is replaced. */
+  REDO_LOG_BYTES(8 << 20, 512, 16_384),
+
   // Merges and FINAL
 
   /** A merge orders about so many rows at once. */

@@ -1,5 +1,6 @@
 package io.coppice.base.disk;
 
+import io.coppice.base.check.Internal;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.util.List;
@@ -152,6 +153,12 @@ public interface Disk {
    * only for a disk that joins several.
    */
   default Disk beside(String path) throws IOException {
+    return this;
+  }
+
+  /** The disk that has the files of this one, if this one only keeps some in memory for a while. */
+  @Internal
+  default Disk underlying() {
     return this;
   }
 

@@ -77,7 +77,7 @@ public final class LocalDisk implements Disk {
   /** The same with the fence of another disk. */
   @Internal
   public static Disk fencedLike(Disk disk, Disk other) {
-    return other instanceof LocalDisk local ? fenced(disk, local.fence) : disk;
+    return other.underlying() instanceof LocalDisk local ? fenced(disk, local.fence) : disk;
   }
 
   private Path at(String path) throws FileSystemException {

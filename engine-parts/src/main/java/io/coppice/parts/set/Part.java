@@ -26,6 +26,7 @@ public final class Part {
   long rewrite;
   long outdatedNanos;
   boolean waitsForLifetime = true;
+  boolean shortLived;
 
   /** Whether a part that covers this one has matched its checksums. */
   volatile boolean replacementChecked;

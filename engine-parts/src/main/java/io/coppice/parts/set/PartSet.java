@@ -18,6 +18,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -96,6 +97,7 @@ public final class PartSet {
   private final ReentrantLock lock = new ReentrantLock();
   private final ReplacementChecks replacements = new ReplacementChecks(this);
   private volatile Listener listener = Listener.NONE;
+  private volatile Commit commit = names -> false;
   private volatile Duration oldPartsLifetime;
   private volatile boolean withdrawalFailed;
   private volatile boolean stale;
@@ -282,6 +284,19 @@ public final class PartSet {
 
     /** The files of a part are gone. */
     void deleted(Part part);
+  }
+
+  /** A quicker way to give some new parts their names. */
+  @Internal
+  public interface Commit {
+    /** Makes all renames, durably if the settings ask for it. Returns false if it has made none. */
+    boolean rename(Map<String, String> names) throws IOException;
+  }
+
+  /** Lets {@link #prepare} try a commit first. */
+  @Internal
+  public void committingBy(Commit given) {
+    commit = given;
   }
 
   /** Tells {@code other} from now on, and nobody else. */
@@ -846,6 +861,30 @@ public final class PartSet {
   }
 
   /**
+   * Ends the lifetimes of some outdated parts. They still wait for the checks of their
+   * replacements.
+   *
+   * @param which is asked under a lock, about the youngest part first
+   */
+  @Internal
+  public void shortenLifetimes(Predicate<Part> which) {
+    lock.lock();
+    try {
+      List<Part> all = new ArrayList<>(young);
+      Collections.reverse(all);
+      for (Part part : all) {
+        if (which.test(part)) {
+          part.shortLived = true;
+          young.remove(part);
+          aged.add(part);
+        }
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /**
    * Makes an outdated part active again, after the one that covered it was taken out.
    *
    * @return false if it is not outdated, or has blocks in common with one that counts
@@ -1053,8 +1092,14 @@ public final class PartSet {
         staged.add(stage(directory, one.getKey()));
         parents.add(DiskPath.parent(directory));
       }
+      Map<String, String> names = new LinkedHashMap<>();
+      directories.forEach((name, directory) -> names.put(directory, name.text()));
+      List<Part> left = List.copyOf(staged);
+      if (commit.rename(names)) {
+        left = List.of();
+      }
       renaming = true;
-      for (Part part : staged) {
+      for (Part part : left) {
         disk.rename(directories.get(part.name()), part.name().text());
         renamed++;
       }
@@ -1480,6 +1525,7 @@ public final class PartSet {
     arriving.remove(part);
     part.outdatedNanos = time.monotonicNanos();
     part.waitsForLifetime = waitsForLifetime;
+    part.shortLived = false;
     part.replacementChecked = false;
     if (waitsForLifetime) {
       young.add(part);
@@ -1500,7 +1546,7 @@ public final class PartSet {
 
   @GuardedBy("lock")
   private long nanosToWait(Part part, long now) {
-    return part.waitsForLifetime
+    return part.waitsForLifetime && !part.shortLived
         ? Math.max(0, oldPartsLifetime.toNanos() - (now - part.outdatedNanos))
         : 0;
   }

@@ -2,11 +2,20 @@ package io.coppice.simulation.model;
 
 import io.coppice.base.check.SmallThresholds;
 import io.coppice.base.check.Threshold;
+import java.util.EnumSet;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 
 /** Runs seeds and scripts, and shrinks those that fail. */
 final class Search {
+  private static final Set<Threshold> DRAWN =
+      EnumSet.of(
+          Threshold.MUTATION_SET_BYTES,
+          Threshold.BUFFERED_PART_BYTES,
+          Threshold.BUSY_COMMITS,
+          Threshold.REDO_LOG_BYTES);
+
   private final PlantedFault fault;
   final Report report = new Report();
 
@@ -54,8 +63,7 @@ final class Search {
       Script.World world, boolean everyRoute, Report counts, Consumer<ModelRun> lines) {
     ModelRun run = new ModelRun(new Machines(world, fault), everyRoute, counts);
     Optional<Finding> finding = Optional.empty();
-    try (SmallThresholds small =
-            SmallThresholds.draw(world.seed(), Threshold.MUTATION_SET_BYTES::equals);
+    try (SmallThresholds small = SmallThresholds.draw(world.seed(), DRAWN::contains);
         run) {
       lines.accept(run);
       run.finish();

@@ -8,14 +8,16 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.locks.ReentrantLock;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
 
 /**
  * Lets one change of the {@link Catalog} run at a time. The lock is held while files change, so
  * lookups do not take it. Thread-safe.
  */
 public final class CatalogLock {
-  private final ReentrantLock lock = new ReentrantLock();
+  private final ReentrantReadWriteLock both = new ReentrantReadWriteLock();
+  private final Lock lock = both.writeLock();
   private final Catalog catalog;
   private final Runnable publish;
 
@@ -67,6 +69,25 @@ public final class CatalogLock {
     } finally {
       lock.unlock();
     }
+  }
+
+  /**
+   * Runs a commit of parts that needs no journal, beside others of its kind and while no change
+   * runs. It must not take this lock again.
+   */
+  public void beside(String what, IoAction commit) {
+    both.readLock().lock();
+    try {
+      if (!closed && !catalog.hasUnfinishedChange()) {
+        commit.run();
+        return;
+      }
+    } catch (IOException e) {
+      throw IoFailures.ofWrite(what, e);
+    } finally {
+      both.readLock().unlock();
+    }
+    change(what, commit);
   }
 
   public <T> T changed(String what, Step<T> step) {

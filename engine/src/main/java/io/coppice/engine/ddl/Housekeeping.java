@@ -5,6 +5,7 @@ import io.coppice.engine.Engine;
 import io.coppice.engine.ReplicationConfig;
 import io.coppice.engine.Transactions;
 import io.coppice.engine.resources.EngineResources;
+import io.coppice.engine.runtime.Cleanup;
 import io.coppice.engine.scan.LinkedParts;
 import io.coppice.engine.view.ManagedStorage;
 import java.time.Duration;
@@ -81,6 +82,7 @@ public record Housekeeping(
         LOG.log(System.Logger.Level.WARNING, "old parts of " + table.name().text(), e);
       }
     }
+    Cleanup.run("write the parts of the redo log", resources.redo()::checkpoint);
   }
 
   /** Repeats the steps of commits at which the disk kept failing. */

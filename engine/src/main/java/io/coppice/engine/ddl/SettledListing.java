@@ -9,6 +9,7 @@ import io.coppice.engine.catalog.UnfinishedChange;
 import io.coppice.engine.disks.Disks;
 import io.coppice.engine.disks.Listing;
 import io.coppice.engine.insert.CommitRecords;
+import io.coppice.engine.redo.RedoRecords;
 import io.coppice.engine.runtime.IoAction;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -31,10 +32,10 @@ import java.util.regex.Pattern;
 /**
  * Finds a {@link Listing} with whole commits, beside a process that writes or after its crash.
  *
- * <p>It lists each directory before and after it reads the journal and the records of commits. If
- * both lists agree, those files tell of every commit that is half done. Directories that have
- * changed are listed again alone, because the shorter that takes the likelier it succeeds. If they
- * never agree, the tables whose lists differ the last time are in doubt.
+ * <p>It lists each directory before and after it reads the journal, the records of commits and the
+ * redo log. If both lists agree, those files tell of every commit that is half done. Directories
+ * that have changed are listed again alone, because the shorter that takes the likelier it
+ * succeeds. If they never agree, the tables whose lists differ the last time are in doubt.
  */
 final class SettledListing {
   private static final int MIN_ATTEMPTS = 10;
@@ -70,7 +71,8 @@ final class SettledListing {
   /**
    * @param doubts gives the reason why a table may have only a part of a commit
    */
-  record Found(Listing listing, Function<UUID, Optional<String>> doubts) {}
+  record Found(
+      Listing listing, RedoRecords.Contents logged, Function<UUID, Optional<String>> doubts) {}
 
   private SettledListing(Disks disks) {
     this.disks = disks;
@@ -113,6 +115,7 @@ final class SettledListing {
       UnfinishedChange change = UnfinishedChange.of(disk, disks.otherRoots());
       CommitRecords.HalfCommitted inserts = records.halfCommitted();
       readPending.run();
+      RedoRecords.Contents logged = RedoRecords.read(disk);
       Set<String> changed = readAgain(busy);
       if (changed.isEmpty() || last) {
         Set<String> others = paths();
@@ -122,7 +125,11 @@ final class SettledListing {
         busy.addAll(changed);
       }
       if (last || (changed.isEmpty() && inserts.unnamed().isEmpty())) {
-        return new Found(listing(change, inserts.parts()), doubts(changed, inserts.unnamed()));
+        for (String path : logged.directories().keySet()) {
+          beside(path).put(name(path), new Disk.Entry(name(path), true, 0));
+        }
+        return new Found(
+            listing(change, inserts.parts()), logged, doubts(changed, inserts.unnamed()));
       }
     }
   }

@@ -129,6 +129,7 @@ public final class TableRegistry implements Tables {
                     config.time()))
             : Optional.empty();
     found.ifPresent(settled -> resources.disks().list(settled.listing()));
+    found.ifPresent(settled -> resources.redo().show(settled.logged()));
     catalog =
         Catalog.load(
             resources.disks().listing().over(disk, ""),

@@ -306,7 +306,9 @@ public final class Disks implements Closeable {
 
   /** What is equal for disks with the same files. */
   private static Object place(Disk disk) throws IOException {
-    return disk instanceof LocalDisk local ? realPath(local.root()) : disk;
+    return disk.underlying() instanceof LocalDisk local
+        ? realPath(local.root())
+        : disk.underlying();
   }
 
   private static Path realPath(Path path) throws IOException {

@@ -51,14 +51,14 @@ final class ObjectDisks implements Closeable {
         config
             .metadataPath()
             .map(path -> LocalDisk.fencedLike(new LocalDisk(path), data))
-            .orElseGet(() -> data.within("disks/" + config.name()));
+            .orElseGet(() -> data.underlying().within("disks/" + config.name()));
     String id = id(metadata);
     Optional<Path> local =
         config
             .metadataPath()
             .or(
                 () ->
-                    data instanceof LocalDisk home
+                    data.underlying() instanceof LocalDisk home
                         ? Optional.of(home.root().resolve("disks").resolve(config.name()))
                         : Optional.empty());
     Optional<String> copy =

@@ -32,7 +32,7 @@ public final class StorageDisk {
       Optional<String> cachePath) {
     this.name = name;
     this.base = base;
-    this.configured = configured;
+    this.configured = configured.underlying();
     this.root = readOnly ? new ReadOnlyDisk(configured) : configured;
     this.keepFreeBytes = keepFreeBytes;
     this.cachePath = cachePath;

@@ -6,6 +6,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.catalog.Layout;
 import io.coppice.engine.disks.Disks;
+import io.coppice.engine.redo.Redo;
 import io.coppice.engine.runtime.Cleanup;
 import io.coppice.engine.table.TableState;
 import io.coppice.parts.name.PartName;
@@ -211,7 +212,10 @@ public final class CommitRecords {
 
   private List<String> paths() throws IOException {
     return disk.exists(DIRECTORY)
-        ? disk.list(DIRECTORY).stream().map(file -> DIRECTORY + "/" + file.name()).toList()
+        ? disk.list(DIRECTORY).stream()
+            .map(file -> DIRECTORY + "/" + file.name())
+            .filter(path -> !path.startsWith(Redo.MARKER))
+            .toList()
         : List.of();
   }
 

@@ -204,7 +204,7 @@ public final class InsertPipeline {
             .blockLimits(settings.blocks())
             .partitionLimit(settings.partitions());
     if (temporary.isEmpty()) {
-      table.disks().placement(now).ifPresent(builder::placing);
+      builder.placing(table.smallParts().placement(table.disks().placement(now)));
     }
     List<String> given =
         now.storedColumns().stream()

@@ -6,6 +6,7 @@ import io.coppice.base.error.IoFailures;
 import io.coppice.engine.catalog.Catalog;
 import io.coppice.engine.catalog.CatalogLock;
 import io.coppice.engine.catalog.Layout;
+import io.coppice.engine.redo.Redo;
 import io.coppice.engine.runtime.Cleanup;
 import io.coppice.engine.runtime.IoAction;
 import io.coppice.engine.table.PartitionCommands;
@@ -14,6 +15,7 @@ import io.coppice.engine.table.TableState;
 import io.coppice.engine.table.UniqueKey;
 import io.coppice.parts.name.PartName;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -26,9 +28,9 @@ import java.util.Set;
  * Commits the parts of an insert or a transaction to one plain table or several: it locks the
  * tables, records the ids, renames the parts and activates them.
  *
- * <p>A single new part commits by its rename. Several parts of an insert have one of the {@link
- * CommitRecords}, so inserts do not exclude each other. Those of a transaction go through the
- * catalog's journal, which is never undone. Thread-safe.
+ * <p>Small parts commit by one record of the redo log, and a single new part by its rename. Other
+ * parts of an insert have one of the {@link CommitRecords}, so inserts do not exclude each other.
+ * Those of a transaction go through the catalog's journal, which is never undone. Thread-safe.
  */
 public final class JointCommits {
   private final CommitRecords records;
@@ -67,18 +69,26 @@ public final class JointCommits {
       if (intent.commits.isEmpty()) {
         return;
       }
-      IoAction commit =
+      String what = "change parts of table " + intent.tables().get(0).name().text();
+      intent.whileLocked(
           () -> {
-            lastCheck.run();
-            if (intent.isOneNewPart()) {
-              intent.rename();
-              intent.activate();
+            if (intent.needsNoJournal()) {
+              catalog.beside(
+                  what,
+                  () -> {
+                    lastCheck.run();
+                    intent.rename();
+                    intent.activate();
+                  });
             } else {
-              intent.commitThrough(catalog.get());
+              catalog.change(
+                  what,
+                  () -> {
+                    lastCheck.run();
+                    intent.commitThrough(catalog.get());
+                  });
             }
-          };
-      String table = intent.tables().get(0).name().text();
-      intent.whileLocked(() -> catalog.change("change parts of table " + table, commit));
+          });
     }
   }
 
@@ -111,11 +121,46 @@ public final class JointCommits {
     }
 
     private boolean isOneNewPart() {
-      PlainCommit first = commits.get(0);
       return commits.size() == 1
           && partCount() == 1
-          && first.parts().get(0).effect() == NewPart.Effect.ADDS
-          && first.ids().filter(CommitIds::changesKnown).isEmpty();
+          && commits.get(0).parts().get(0).effect() == NewPart.Effect.ADDS;
+    }
+
+    /** Whether the redo log takes all of it. */
+    private boolean isLogged() {
+      return commits.stream()
+          .allMatch(
+              commit ->
+                  commit.position().isEmpty()
+                      && !commit.parts().isEmpty()
+                      && commit.table().smallParts().areBuffered(commit.sources()));
+    }
+
+    private boolean needsNoJournal() {
+      return (isOneNewPart() || isLogged())
+          && commits.stream()
+              .noneMatch(one -> one.ids().filter(CommitIds::changesKnown).isPresent());
+    }
+
+    /** Nothing takes a record back, because a crash could keep a part of the undoing. */
+    private void log() throws IOException {
+      List<Redo.Rename> renames = new ArrayList<>();
+      for (PlainCommit commit : commits) {
+        renames.addAll(commit.table().smallParts().renames(commit.stage()));
+      }
+      commits.get(0).table().resources().redo().commit(renames);
+      // No iterator, because that needs memory.
+      for (int i = 0; i < commits.size(); i++) {
+        commits.get(i).decide();
+      }
+      commits.forEach(PlainCommit::noteRenamed);
+    }
+
+    /** A record or the journal names directories that a start must find. */
+    private void writeBuffered() throws IOException {
+      for (PlainCommit commit : commits) {
+        commit.table().smallParts().write(commit.sources());
+      }
     }
 
     /** Locks the tables and runs a step. After a failure this is closed. */
@@ -173,7 +218,12 @@ public final class JointCommits {
           commit.ids().get().record();
         }
       }
+      if (!commits.isEmpty() && !isOneNewPart() && isLogged()) {
+        log();
+        return;
+      }
       if (partCount() > 1 || commits.stream().anyMatch(commit -> commit.position().isPresent())) {
+        writeBuffered();
         notice = commits.stream().allMatch(this::isFinishedByRetry);
         records.write(commits, notice, path -> record = Optional.of(path));
       }
@@ -189,6 +239,7 @@ public final class JointCommits {
     }
 
     private void commitThrough(Catalog journal) throws IOException {
+      writeBuffered();
       Map<String, String> renames = new LinkedHashMap<>();
       Map<String, String> files = new LinkedHashMap<>();
       for (PlainCommit commit : commits) {

@@ -342,9 +342,6 @@ public final class LocalInserts {
   private <T> T committing(CatalogLock.Step<T> commit) throws IOException {
     try {
       return commit.run();
-    } catch (IOException | RuntimeException | OutOfMemoryError e) {
-      table.linkedFiles().forget();
-      throw e;
     } finally {
       publications.current().ifPresentOrElse(joint -> joint.last(afterCommit), afterCommit);
     }

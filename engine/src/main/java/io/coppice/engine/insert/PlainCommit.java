@@ -91,6 +91,11 @@ public final class PlainCommit implements AutoCloseable {
     return parts;
   }
 
+  /** The temporary directories of its parts. */
+  List<String> sources() {
+    return parts.stream().map(NewPart::directory).toList();
+  }
+
   public List<PartName> written() {
     return parts.stream().map(NewPart::written).toList();
   }
@@ -165,6 +170,7 @@ public final class PlainCommit implements AutoCloseable {
     decided = true;
     prepared = List.copyOf(staged);
     prepared.forEach(table.partSet()::placed);
+    placed = true;
   }
 
   /** Makes all parts active at once. */

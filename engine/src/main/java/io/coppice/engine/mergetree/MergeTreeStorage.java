@@ -64,7 +64,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -154,12 +153,7 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
 
   @Override
   public PartBuilder builder(Function<String, PartBuilder> in, String temporary) {
-    PartBuilder builder = in.apply("").staging(PlainCommit.prefix(temporary)).hashingNames();
-    table.linkedFiles().countPart();
-    if (linksFiles()) {
-      table.linkedFiles().files(builder.syncsFiles()).ifPresent(builder::reusing);
-    }
-    return builder;
+    return in.apply("").staging(PlainCommit.prefix(temporary)).hashingNames();
   }
 
   @Override
@@ -175,13 +169,10 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
           return localInserts.commit(
               staged(written).orElseThrow(), positions, blocks.position().get());
         }
-        return offered(
-            blocks.ids().isEmpty()
-                ? localInserts.commit(staged(written).orElseThrow())
-                : localInserts.commitNew(
-                    temporary, written, blocks.of(written), blocks.allClaims(), begun),
-            blocks,
-            begun);
+        return blocks.ids().isEmpty()
+            ? localInserts.commit(staged(written).orElseThrow())
+            : localInserts.commitNew(
+                temporary, written, blocks.of(written), blocks.allClaims(), begun);
       }
 
       @Override
@@ -244,35 +235,11 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
             begun,
             temporary ->
                 (written, blocks) ->
-                    offered(
-                        localInserts.commitGroup(temporary, written, group.insertCount(), begun),
-                        blocks,
-                        begun));
+                    localInserts.commitGroup(temporary, written, group.insertCount(), begun));
   }
 
   private boolean merging() {
     return context.resources().config().backgroundThreads() > 0 && !merges.stopped();
-  }
-
-  private boolean linksFiles() {
-    return inserts().underWay() > 1 && table.durable() || table.linkedFiles().isBusy() && merging();
-  }
-
-  /** Lets later inserts link the files of a committed one. */
-  private TableInsert.Committed offered(
-      TableInsert.Committed committed, TableInsert.Blocks blocks, TableState.Present begun) {
-    // A part that followed an ALTER was written by other rules.
-    if (linksFiles() && blocks.ownFiles() && table.mutations().last() <= begun.lastMutation()) {
-      committed.parts().stream()
-          .filter(Objects::nonNull)
-          .findFirst()
-          .ifPresent(
-              part ->
-                  table
-                      .linkedFiles()
-                      .offer(part, begun.definition().settings().fsyncAfterInsert()));
-    }
-    return committed;
   }
 
   // Merges and mutations

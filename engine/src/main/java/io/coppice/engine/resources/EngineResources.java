@@ -20,6 +20,8 @@ import io.coppice.engine.ReplicationConfig;
 import io.coppice.engine.background.BackgroundPool;
 import io.coppice.engine.background.WorkSource;
 import io.coppice.engine.disks.Disks;
+import io.coppice.engine.redo.Redo;
+import io.coppice.engine.redo.RedoDisk;
 import io.coppice.engine.runtime.BufferPool;
 import io.coppice.engine.runtime.Cleanup;
 import io.coppice.engine.runtime.DirectoryLock;
@@ -70,6 +72,7 @@ public final class EngineResources {
   private final EngineConfig config;
   private final boolean newToCoppice;
   private final Disk disk;
+  private final Redo redo;
   private final Disks disks;
   private final DiskSpace space;
   private final RestoreList creatingRestores;
@@ -150,12 +153,17 @@ public final class EngineResources {
       directoryLock = Optional.empty();
     }
 
-    Disk data =
-        directoryLock
-            .map(held -> LocalDisk.fenced(config.disk(), held.file()))
-            .orElse(config.disk());
+    LocalDisk.Fence fence =
+        directoryLock.<LocalDisk.Fence>map(DirectoryLock::file).orElse(() -> {});
+    Disk stored =
+        directoryLock.isPresent() ? LocalDisk.fenced(config.disk(), fence) : config.disk();
+    redo = new Redo(stored, fence, config.time());
+    Disk data = new RedoDisk(redo, stored);
     disk = config.readOnly() ? new ReadOnlyDisk(data) : data;
     try {
+      if (!config.readOnly()) {
+        redo.start();
+      }
       creatingRestores = new RestoreFile(disk);
       pendingTransactions = new PendingTransactions(disk, versions::atomically);
       spoolSenders = new SpoolSenders(disk, config.time().monotonicNanos());
@@ -375,6 +383,10 @@ public final class EngineResources {
     }
   }
 
+  public Redo redo() {
+    return redo;
+  }
+
   public BackgroundPool background() {
     return background;
   }
@@ -453,6 +465,7 @@ public final class EngineResources {
     awaitEnd(workers);
     syncs.shutdown();
     awaitEnd(syncs);
+    Cleanup.run("empty the redo log", redo::stop);
     Cleanup.run("close the disks", disks::close);
     long heldBytes = memory.getAllocatedMemory();
     try (memory;

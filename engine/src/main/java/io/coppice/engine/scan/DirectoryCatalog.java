@@ -11,6 +11,7 @@ import io.coppice.engine.catalog.Catalog;
 import io.coppice.engine.catalog.DatabaseEntry;
 import io.coppice.engine.catalog.Links;
 import io.coppice.engine.catalog.TableEntry;
+import io.coppice.engine.redo.RedoRecords;
 import io.coppice.engine.store.Mutations;
 import io.coppice.engine.store.ReplicaSchema;
 import io.coppice.language.setting.ChangeKeys;
@@ -113,14 +114,15 @@ final class DirectoryCatalog extends ScanCatalog {
       throws IOException {
     TableEntry entry = entry(name);
     ScanSource.Described table = described(entry.create());
-    TableDirectories found = TableDirectories.list(root, entry);
+    TableDirectories listed = TableDirectories.list(root, entry);
+    TableDirectories found = listed.with(RedoRecords.read(disk));
     Disk directory = found.joined();
     Optional<List<String>> shown =
         replicated(table.create())
             ? StoredTransactions.shown(
                 disk, entry.uuid(), Watermark.replicaOf(directory), found.allNames())
             : Optional.of(found.allNames());
-    if (Catalog.changing(disk) || !found.equals(TableDirectories.list(root, entry))) {
+    if (Catalog.changing(disk) || !listed.equals(TableDirectories.list(root, entry))) {
       return Optional.empty();
     }
     try {

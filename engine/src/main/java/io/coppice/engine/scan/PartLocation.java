@@ -4,6 +4,7 @@ import io.coppice.backup.BackupReader;
 import io.coppice.backup.store.Destinations;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.LocalDisk;
+import io.coppice.engine.redo.MemoryDirectory;
 import io.coppice.language.statement.BackupLocation;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -19,12 +20,22 @@ import java.util.TreeMap;
  * @param directory an absolute path, or a path in the backup
  * @param elsewhere the absolute directories of the parts that are on other disks, by their names
  * @param remote the parts that are in S3, by their names
+ * @param carried the files of the parts that the redo log has, by their names
  */
 record PartLocation(
     Optional<BackupLocation> backup,
     String directory,
     Map<String, String> elsewhere,
-    Map<String, RemotePart> remote) {
+    Map<String, RemotePart> remote,
+    Map<String, MemoryDirectory> carried) {
+  PartLocation(
+      Optional<BackupLocation> backup,
+      String directory,
+      Map<String, String> elsewhere,
+      Map<String, RemotePart> remote) {
+    this(backup, directory, elsewhere, remote, Map.of());
+  }
+
   PartLocation(Optional<BackupLocation> backup, String directory) {
     this(backup, directory, Map.of(), Map.of());
   }
@@ -35,7 +46,12 @@ record PartLocation(
 
   /** The location of some of the parts. */
   PartLocation of(Collection<String> parts) {
-    return new PartLocation(backup, directory, only(elsewhere, parts), only(remote, parts));
+    return new PartLocation(
+        backup, directory, only(elsewhere, parts), only(remote, parts), only(carried, parts));
+  }
+
+  PartLocation carrying(Map<String, MemoryDirectory> parts) {
+    return new PartLocation(backup, directory, elsewhere, remote, parts);
   }
 
   private static <T> Map<String, T> only(Map<String, T> all, Collection<String> parts) {
@@ -46,6 +62,9 @@ record PartLocation(
 
   /** The directory that has a part, given the one that {@link #open} has returned. */
   Disk holding(String part, Disk opened) {
+    if (carried.containsKey(part)) {
+      return carried.get(part).asEntry(part);
+    }
     return elsewhere.containsKey(part) ? new LocalDisk(Path.of(elsewhere.get(part))) : opened;
   }
 

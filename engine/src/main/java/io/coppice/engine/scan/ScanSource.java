@@ -3,6 +3,7 @@ package io.coppice.engine.scan;
 import io.coppice.base.check.Internal;
 import io.coppice.base.object.ObjectDisk;
 import io.coppice.base.time.TimeSource;
+import io.coppice.engine.redo.MemoryDirectory;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.merge.run.GraphiteRollup;
@@ -131,6 +132,11 @@ public interface ScanSource {
           unreachable,
           true,
           lease);
+    }
+
+    /** The same, with the files of parts that are in the redo log and maybe not on the disk. */
+    public Held carrying(Map<String, MemoryDirectory> parts) {
+      return new Held(location.map(all -> all.carrying(parts)), unreachable, loaded, lease);
     }
 
     /** Where another process finds some parts; empty if it cannot find all of them. */

@@ -3,6 +3,7 @@ package io.coppice.engine.scan;
 import io.coppice.base.check.Check;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.redo.MemoryDirectory;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.BackupLocation;
@@ -32,12 +33,13 @@ import java.util.zip.CRC32;
  * bytes, a list an int32 count and its elements, and an optional value a list of at most one.
  *
  * <pre>
- * int32 "CSPL", int32 version = 3
+ * int32 "CSPL", int32 version = 4
  * string CREATE TABLE, string profile, list of string column, list of string condition
  * byte FINAL, byte sorted, byte canonical UUIDs, int64 limit, int32 batch rows, int64 now in ms
  * list of string: the backup's engine and arguments, or nothing; string directory
  * list of (string part, string directory): the parts on other disks
  * list of (string part, string bucket, string key of a manifest or empty, string manifest): in S3
+ * list of (string part, its {@link MemoryDirectory#bytes}): the parts in the redo log
  * list of piece: part, list of (int32 from, int32 to)
  * int32 key length, optional string from, optional string to, int64 rows, int64 bytes
  * int32 CRC-32 of all before
@@ -45,11 +47,12 @@ import java.util.zip.CRC32;
  * part: string name, int64 rows, int64 bytes, list of string ALTER command, list of part (patches)
  * </pre>
  *
- * <p>Version 1 lacks both lists of parts, and version 2 the second.
+ * <p>Version 1 lacks the three lists of parts, version 2 the last two, and version 3 the last. A
+ * split without parts of the redo log has version 3.
  */
 final class SplitFormat {
   private static final int MAGIC = 0x4353504c;
-  private static final int VERSION = 3;
+  private static final int VERSION = 4;
 
   private SplitFormat() {}
 
@@ -65,7 +68,8 @@ final class SplitFormat {
               : "FINAL of a GraphiteMergeTree needs the engine's rollup rules");
     }
     Out out = new Out();
-    out.int32(MAGIC).int32(VERSION);
+    Map<String, MemoryDirectory> carried = split.location.get().carried();
+    out.int32(MAGIC).int32(carried.isEmpty() ? 3 : VERSION);
     out.text(spec.table().create().text()).text(spec.definition().settings().profile().name());
     out.list(spec.columns(), out::text).list(spec.conditions(), one -> out.text(one.text()));
     out.flag(spec.finalRows()).flag(spec.sorted()).flag(spec.canonicalUuids());
@@ -87,6 +91,11 @@ final class SplitFormat {
     out.int32(split.location.get().remote().size());
     for (Map.Entry<String, RemotePart> part : split.location.get().remote().entrySet()) {
       out.text(part.getKey()).remote(part.getValue());
+    }
+    if (!carried.isEmpty()) {
+      out.list(
+          List.copyOf(carried.entrySet()),
+          part -> out.text(part.getKey()).written.writeBytes(part.getValue().bytes()));
     }
     Slice slice = split.slice;
     out.list(
@@ -206,7 +215,8 @@ final class SplitFormat {
                   .map(engine -> new BackupLocation(engine, backup.subList(1, backup.size()))),
               text(),
               version < 2 ? Map.of() : elsewhere(),
-              version < 3 ? Map.of() : remote());
+              version < 3 ? Map.of() : remote(),
+              version < 4 ? Map.of() : carried());
       Slice slice =
           new Slice(
               list(
@@ -228,6 +238,14 @@ final class SplitFormat {
         directories.put(text(), text());
       }
       return directories;
+    }
+
+    private Map<String, MemoryDirectory> carried() {
+      Map<String, MemoryDirectory> parts = new TreeMap<>();
+      for (int left = count(); left > 0; left--) {
+        parts.put(text(), MemoryDirectory.of(in));
+      }
+      return parts;
     }
 
     private Map<String, RemotePart> remote() {

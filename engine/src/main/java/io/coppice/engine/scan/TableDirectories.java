@@ -1,6 +1,7 @@
 package io.coppice.engine.scan;
 
 import io.coppice.base.disk.Disk;
+import io.coppice.base.disk.DiskPath;
 import io.coppice.base.disk.LocalDisk;
 import io.coppice.base.disk.ReadOnlyDisk;
 import io.coppice.base.error.Closing;
@@ -10,6 +11,9 @@ import io.coppice.engine.catalog.DiskList;
 import io.coppice.engine.catalog.Layout;
 import io.coppice.engine.catalog.TableEntry;
 import io.coppice.engine.disks.Disks;
+import io.coppice.engine.redo.MemoryDirectory;
+import io.coppice.engine.redo.Redo;
+import io.coppice.engine.redo.RedoRecords;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -30,8 +34,10 @@ import java.util.stream.Stream;
  *
  * @param store the table's directory below the root of each disk
  * @param names of the parts and files, by the root of their disk; the data directory is the first
+ * @param logged the parts that the redo log has, by their names
  */
-record TableDirectories(String store, Map<Path, List<String>> names) {
+record TableDirectories(
+    String store, Map<Path, List<String>> names, Map<String, MemoryDirectory> logged) {
 
   /**
    * Lists the directories.
@@ -63,7 +69,20 @@ record TableDirectories(String store, Map<Path, List<String>> names) {
                           table,
                           other.resolve(store) + " of its disk " + disk.name() + " is missing")));
     }
-    return new TableDirectories(store, names);
+    return new TableDirectories(store, names, Map.of());
+  }
+
+  /** The same with the parts of a log that was read between two equal listings. */
+  TableDirectories with(RedoRecords.Contents log) {
+    Map<String, MemoryDirectory> parts = new HashMap<>();
+    log.directories()
+        .forEach(
+            (path, part) -> {
+              if (DiskPath.parent(path).equals(store)) {
+                parts.put(DiskPath.name(path), part.files());
+              }
+            });
+    return new TableDirectories(store, names, parts);
   }
 
   private static List<DiskList.Listed> otherDisks(Disk home, TableEntry table) throws IOException {
@@ -102,7 +121,10 @@ record TableDirectories(String store, Map<Path, List<String>> names) {
 
   /** The names on all disks, each once. */
   List<String> allNames() {
-    return names.values().stream().flatMap(List::stream).distinct().sorted().toList();
+    return Stream.concat(names.values().stream().flatMap(List::stream), logged.keySet().stream())
+        .distinct()
+        .sorted()
+        .toList();
   }
 
   /** Whether all that an earlier listing has found is still on its disk. */
@@ -114,18 +136,20 @@ record TableDirectories(String store, Map<Path, List<String>> names) {
                     .containsAll(one.getValue()));
   }
 
-  /** The directories as one. */
+  /** The directories as one. The log comes first, because a crash may have torn its parts. */
   Disk joined() {
+    List<Disk> disks = new ArrayList<>();
+    names.keySet().forEach(root -> disks.add(new LocalDisk(root)));
+    disks.set(0, Redo.showing(disks.get(0), store, logged));
     return Disks.joined(
-        names.keySet().stream()
-            .<Disk>map(root -> new ReadOnlyDisk(new LocalDisk(root.resolve(store))))
-            .toList());
+        disks.stream().<Disk>map(root -> new ReadOnlyDisk(root.within(store))).toList());
   }
 
   /** Says where splits find some parts, and holds those by hard links on their disks if asked. */
   ScanSource.Held hold(Set<String> parts, boolean leasing) throws IOException {
     boolean linking = leasing && !parts.isEmpty();
     Set<String> left = new TreeSet<>(parts);
+    left.removeAll(logged.keySet());
     List<AutoCloseable> leases = new ArrayList<>();
     Map<String, String> directories = new HashMap<>();
     try {
@@ -148,12 +172,14 @@ record TableDirectories(String store, Map<Path, List<String>> names) {
       throw e;
     }
     String usual =
-        parts.isEmpty()
-            ? names.keySet().iterator().next().resolve(store).toString()
-            : directories.get(parts.iterator().next());
+        parts.stream()
+            .filter(directories::containsKey)
+            .map(directories::get)
+            .findFirst()
+            .orElse(names.keySet().iterator().next().resolve(store).toString());
     directories.values().removeIf(usual::equals);
     return new ScanSource.Held(
-        Optional.of(new PartLocation(Optional.empty(), usual, directories, Map.of())),
+        Optional.of(new PartLocation(Optional.empty(), usual, directories, Map.of(), logged)),
         !linking,
         () -> Closing.all(leases));
   }

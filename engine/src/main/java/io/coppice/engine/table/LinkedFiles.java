@@ -1,6 +1,5 @@
 package io.coppice.engine.table;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.coppice.base.time.TimeSource;
 import io.coppice.engine.disks.TableDisks;
 import io.coppice.parts.name.PartName;
@@ -8,54 +7,36 @@ import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSet;
 import io.coppice.parts.write.SyncedFiles;
-import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Decides when the new parts of a table hard-link their equal metadata files: while small parts
+ * Decides when the new parts of a replica hard-link their equal metadata files: while small parts
  * come in a stream, and merges will soon replace them. Thread-safe.
  */
 public final class LinkedFiles {
   private static final int BUSY_PARTS = 20;
-  private static final long PERIOD_NANOS = Duration.ofSeconds(1).toNanos();
 
   private final PartSet parts;
   private final TableDisks disks;
-  private final TimeSource time;
+  private final RecentCount written;
   private volatile Optional<Offer> offer = Optional.empty();
-
-  @GuardedBy("this")
-  private long periodStartNanos;
-
-  @GuardedBy("this")
-  private int partCount;
-
-  @GuardedBy("this")
-  private int partCountBefore;
 
   private record Offer(SyncedFiles files, boolean synced) {}
 
   LinkedFiles(PartSet parts, TableDisks disks, TimeSource time) {
     this.parts = parts;
     this.disks = disks;
-    this.time = time;
-    this.periodStartNanos = time.monotonicNanos();
+    this.written = new RecentCount(time);
   }
 
   /** Counts a part that is about to be written. */
-  public synchronized void countPart() {
-    long elapsed = time.monotonicNanos() - periodStartNanos;
-    if (elapsed >= PERIOD_NANOS) {
-      periodStartNanos += elapsed;
-      partCountBefore = elapsed < 2 * PERIOD_NANOS ? partCount : 0;
-      partCount = 0;
-    }
-    partCount = Math.min(partCount + 1, BUSY_PARTS);
+  public void countPart() {
+    written.add();
   }
 
   /** Whether parts have come in a stream lately. */
-  public synchronized boolean isBusy() {
-    return Math.max(partCount, partCountBefore) >= BUSY_PARTS;
+  public boolean isBusy() {
+    return written.perSecond() >= BUSY_PARTS;
   }
 
   /**

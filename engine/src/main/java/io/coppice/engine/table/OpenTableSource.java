@@ -4,6 +4,7 @@ import io.coppice.base.object.ObjectDisk;
 import io.coppice.engine.EngineConfig;
 import io.coppice.engine.catalog.Layout;
 import io.coppice.engine.disks.StorageDisk;
+import io.coppice.engine.redo.MemoryDirectory;
 import io.coppice.engine.scan.ScanPlan;
 import io.coppice.engine.scan.ScanSource;
 import io.coppice.parts.set.Part;
@@ -14,6 +15,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /** A table of an open engine as the source of planned scans. Thread-safe. */
 public record OpenTableSource(TableState table) implements ScanSource {
@@ -78,6 +80,15 @@ public record OpenTableSource(TableState table) implements ScanSource {
         config.graphiteRollups(),
         table.resources().marks(),
         table.allocator(),
-        chosen -> Held.inPlace(directory, elsewhere, inS3, held));
+        chosen -> Held.inPlace(directory, elsewhere, inS3, held).carrying(logged(chosen)));
+  }
+
+  private Map<String, MemoryDirectory> logged(Set<String> parts) {
+    Map<String, MemoryDirectory> logged = new HashMap<>();
+    String store = Layout.store(table.uuid()) + "/";
+    for (String part : parts) {
+      table.resources().redo().logged(store + part).ifPresent(files -> logged.put(part, files));
+    }
+    return logged;
   }
 }

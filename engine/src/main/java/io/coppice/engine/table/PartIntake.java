@@ -211,7 +211,8 @@ public final class PartIntake {
       if (directories.add(DiskPath.parent(file))) {
         to.createDirectories(DiskPath.parent(file));
       }
-      if (!(to instanceof LocalDisk local && linked(from.resolve(file), local, file))) {
+      if (!(to.underlying() instanceof LocalDisk local
+          && linked(from.resolve(file), local, file))) {
         SecondNames.copy(source, file, to, file);
       }
     }

@@ -512,7 +512,7 @@ public final class TableMerges {
                 options
                     .withCleanup(asked.cleanup() || merge.cleanup())
                     .withDistinctIn(patched.result().patch() ? List.of() : asked.deduplicateBy()),
-                space.get().directory(),
+                table.smallParts().directory(merge.range().sizeBytes(), space.get().directory()),
                 new Surroundings(time, chance, ZoneOffset.UTC).at(now),
                 table.backgroundAllocator());
         MergeRun run =

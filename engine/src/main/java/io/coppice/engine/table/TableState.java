@@ -70,6 +70,7 @@ public final class TableState {
   private final TableSettings.Profile profile;
   private final PartSet parts;
   private final LinkedFiles linkedFiles;
+  private final SmallParts smallParts;
   private final Mutations mutations;
   private final RestoreList ownRestores;
   private final RestoredRows restoredRows = new RestoredRows(this);
@@ -218,6 +219,8 @@ public final class TableState {
       long block = Math.max(part.name().maxBlock(), part.name().mutation());
       lastBlock.accumulateAndGet(block, Math::max);
     }
+    this.smallParts = new SmallParts(this);
+    parts.committingBy(smallParts::commit);
     this.publisher = new TablePublisher(this, frozen());
   }
 
@@ -231,6 +234,10 @@ public final class TableState {
         now.dataVersion(),
         now.lastMutation(),
         mutations.frozenForReads());
+  }
+
+  public SmallParts smallParts() {
+    return smallParts;
   }
 
   public TablePublisher publisher() {
