@@ -4,8 +4,11 @@ import io.coppice.base.check.Internal;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.access.AccessState;
+import io.coppice.engine.mergetree.AbstractMergeTreeStorage;
 import io.coppice.engine.snapshot.SnapshotSource;
+import io.coppice.engine.table.StatementLock;
 import io.coppice.engine.view.StorageContext;
+import io.coppice.engine.view.Tables;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.TableName;
 import java.time.Duration;
@@ -73,6 +76,17 @@ public final class Transactions {
    */
   public void flushWaitingRows(TableName table) {
     flushing.accept(table::equals);
+  }
+
+  /**
+   * Keeps others from committing changes of a table's rows, until the result is closed. A
+   * transaction that this thread begins meanwhile cannot lose to them.
+   */
+  public StatementLock.Held takeTurn(TableName name) {
+    return snapshots.catalog().find(name).map(table -> Tables.holder(table.storage())).orElse(null)
+            instanceof AbstractMergeTreeStorage table
+        ? table.pauseUpdates()
+        : () -> {};
   }
 
   /** Begins one under the settings of a session. */

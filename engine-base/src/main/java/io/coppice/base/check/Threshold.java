@@ -357,6 +357,15 @@ public enum Threshold {
   /** A redo log that has grown by more is replaced. */
   REDO_LOG_BYTES(8 << 20, 512, 16_384),
 
+  /** A change of one of so many rows, or of fewer, is a patch. */
+  PATCH_SHARE(64, 1, 4),
+
+  /** A transaction changes so many rows by a patch, however small their table is. */
+  PATCH_ROWS(1024, 0, 3),
+
+  /** The background writes no fewer patched rows into their parts, unless these are idle. */
+  PATCH_APPLIED_ROWS(8192, 0, 4),
+
   // Merges and FINAL
 
   /** A merge orders about so many rows at once. */

@@ -3,7 +3,10 @@ package io.coppice.parts.set;
 import io.coppice.base.check.Internal;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.LoadedPart;
+import io.coppice.parts.scan.VirtualColumns;
+import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * A part of a {@link PartSet} and where it is in its life. Any thread may look; only its set moves
@@ -41,6 +44,16 @@ public final class Part {
   /** See {@link #change}; negative until the part is active, unless it inherits one. */
   volatile long change = -1;
 
+  /** See {@link #rewritten} and {@link #renumbered}. */
+  volatile long rewritten;
+
+  volatile long renumbered;
+
+  /** The cells that it changes, until it is active; null if those are not known. */
+  ChangedCells cells;
+
+  private volatile boolean idsChecked;
+
   /** Milliseconds since 1970; negative while nobody has asked about a part that was loaded. */
   private volatile long writtenMillis = -1;
 
@@ -73,6 +86,59 @@ public final class Part {
   @Internal
   public long change() {
     return origin.change;
+  }
+
+  /** The last {@link #change} that has changed rows of it without saying which; 0 for none. */
+  @Internal
+  public long rewritten() {
+    return origin.rewritten;
+  }
+
+  /** The last change of its set that has given its rows other ids; 0 for none. */
+  @Internal
+  public long renumbered() {
+    return origin.renumbered;
+  }
+
+  /** Notes, before it is active, the cells that its commit changes. They include its own. */
+  @Internal
+  public void noteChanges(ChangedCells changed) {
+    cells = changed;
+  }
+
+  /** Whether each of its rows is known to have an id of its own, within its blocks. */
+  @Internal
+  public boolean hasOwnIds() {
+    Set<String> columns = loaded.orElseThrow().columns().keySet();
+    return origin.idsChecked
+        || !(columns.contains(VirtualColumns.BLOCK_NUMBER)
+            || columns.contains(VirtualColumns.BLOCK_OFFSET));
+  }
+
+  @Internal
+  public void noteOwnIds() {
+    origin.idsChecked = true;
+  }
+
+  /** Takes over what is known of the rows of the parts that it replaces, by a change of its set. */
+  void follow(List<Part> sources, long number) {
+    if (sources.isEmpty() || name.patch()) {
+      return;
+    }
+    LoadedPart files = loaded.orElseThrow();
+    Part first = sources.get(0);
+    boolean keepsIds =
+        (files.holds(VirtualColumns.BLOCK_NUMBER) && files.holds(VirtualColumns.BLOCK_OFFSET))
+            || (first.name.level() == name.level()
+                && first.loaded.orElseThrow().rowCount() == files.rowCount());
+    rewritten = change < 0 && cells == null ? number : 0;
+    renumbered = keepsIds ? 0 : number;
+    idsChecked = true;
+    for (Part source : sources) {
+      rewritten = Math.max(rewritten, source.rewritten);
+      renumbered = Math.max(renumbered, source.renumbered);
+      idsChecked &= source.hasOwnIds();
+    }
   }
 
   /** Notes that a wider part will replace this one, and may have been made without its rows. */

@@ -27,6 +27,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -161,6 +162,9 @@ public final class PartSet {
   @GuardedBy("lock")
   private long lastDrop;
 
+  /** Written under the lock. */
+  private volatile long highestVersion;
+
   private volatile Predicate<Part> pinned = part -> false;
 
   /**
@@ -240,6 +244,7 @@ public final class PartSet {
       Part part = new Part(one.getKey(), PartState.ACTIVE);
       part.loaded(one.getValue());
       index.add(part);
+      highestVersion = Math.max(highestVersion, part.name().mutation());
       parts.put(part.name(), part);
     }
     for (PartName name : outdated) {
@@ -517,6 +522,12 @@ public final class PartSet {
   @Internal
   public record Totals(int parts, int mostInPartition, long rowCount, long sizeBytes) {}
 
+  /** The highest mutation or patch that the name of an active part has had. */
+  @Internal
+  public long highestVersion() {
+    return highestVersion;
+  }
+
   /** Whether the part of a name is active. */
   @Internal
   public boolean isActive(PartName name) {
@@ -555,6 +566,7 @@ public final class PartSet {
   @GuardedBy("lock")
   private void enter(Part part) {
     index.add(part);
+    highestVersion = Math.max(highestVersion, part.name().mutation());
     changed(part);
   }
 
@@ -1352,6 +1364,7 @@ public final class PartSet {
         if (dropped) {
           removals = removals.append(Removal.of(Kind.EMPTIED, name));
         }
+        int before = covered.size();
         for (Part other : coveredBy(name)) {
           if (other.state() == PartState.ACTIVE) {
             outdate(other, !dropped);
@@ -1360,8 +1373,15 @@ public final class PartSet {
             endLifetime(other);
           }
         }
+        part.follow(covered.subList(before, covered.size()), change);
       }
+      prepared.stream()
+          .map(part -> part.cells)
+          .filter(Objects::nonNull)
+          .distinct()
+          .forEach(cells -> removals = removals.append(Removal.of(cells)));
       for (Part part : prepared) {
+        part.cells = null;
         part.change = part.change < 0 ? change : part.change;
         part.move(PartState.ACTIVE);
         arriving.remove(part);

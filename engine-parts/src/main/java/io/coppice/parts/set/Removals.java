@@ -31,7 +31,9 @@ public final class Removals {
     /** Ids and positions, by a RESTORE. A replica notes this when it has caught up with that. */
     RESTORE,
     /** Producers' positions, by an edit. A replica notes this when it has caught up with that. */
-    POSITIONS
+    POSITIONS,
+    /** The former values of rows, by a patch or a transaction. */
+    VALUES
   }
 
   /**
@@ -39,8 +41,18 @@ public final class Removals {
    *
    * @param range empty if anything in the table may have left
    * @param id of a plain table, whose part is the range
+   * @param cells those that have lost their values
    */
-  public record Removal(Kind kind, Optional<PartName> range, Optional<String> id) {
+  public record Removal(
+      Kind kind, Optional<PartName> range, Optional<String> id, Optional<ChangedCells> cells) {
+    public Removal(Kind kind, Optional<PartName> range, Optional<String> id) {
+      this(kind, range, id, Optional.empty());
+    }
+
+    public static Removal of(ChangedCells cells) {
+      return new Removal(Kind.VALUES, Optional.empty(), Optional.empty(), Optional.of(cells));
+    }
+
     public static Removal of(Kind kind, PartName range) {
       return new Removal(kind, Optional.of(range), Optional.empty());
     }
@@ -66,6 +78,11 @@ public final class Removals {
   /** The entries of one kind, the oldest first. */
   public Stream<Removal> of(Kind kind) {
     return all().filter(removal -> removal.kind() == kind);
+  }
+
+  /** The cells that commits have changed. Those of mutations are not known. */
+  public Stream<ChangedCells> changedCells() {
+    return all().flatMap(removal -> removal.cells().stream());
   }
 
   /** Whether there is an entry of one of some kinds. */

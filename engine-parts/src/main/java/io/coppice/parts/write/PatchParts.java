@@ -39,7 +39,9 @@ import org.apache.arrow.vector.VarCharVector;
  * @param version of the data that the update makes
  */
 public record PatchParts(TableDefinition table, long version) {
-  private static final String PART = "_part";
+  /** The column with the name of a row's part. */
+  @Internal public static final String PART = "_part";
+
   private static final String PART_OFFSET = "_part_offset";
   private static final String DATA_VERSION = "_part_data_version";
 

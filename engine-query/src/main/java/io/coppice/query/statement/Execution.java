@@ -5,6 +5,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.snapshot.CatalogVersion;
 import io.coppice.engine.table.AlterSteps;
+import io.coppice.engine.table.StatementLock;
 import io.coppice.engine.transaction.TransactionErrors;
 import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.Alter;
@@ -92,11 +93,14 @@ public record Execution(
       return resolveAndRun(named, true); // SET would keep the implied settings
     }
     StandardStatements.refuseOtherSettings(StatementDeclarations.querySettings(named));
-    // Rows of one part conflict, so even statements that change different rows may have to repeat.
-    boolean repeats =
-        StandardStatements.changed(named).isPresent() && transaction.commitsEachStatement();
+    Optional<TableName> changed = StandardStatements.changed(named);
+    boolean repeats = changed.isPresent() && transaction.commitsEachStatement();
     for (int attempt = 1; ; attempt++) {
-      try {
+      // Without its turn, a long statement would lose to short ones for ever.
+      try (StatementLock.Held turn =
+          attempt == 1
+              ? () -> {}
+              : context.engine().transactions().takeTurn(changed.get().in(context.database()))) {
         return bindAndRun(named);
       } catch (EngineException e) {
         if (!repeats || e.code() != ErrorCode.SERIALIZATION_ERROR || attempt == MAX_ATTEMPTS) {

@@ -14,6 +14,9 @@ final class Search {
           Threshold.MUTATION_SET_BYTES,
           Threshold.BUFFERED_PART_BYTES,
           Threshold.BUSY_COMMITS,
+          Threshold.PATCH_SHARE,
+          Threshold.PATCH_ROWS,
+          Threshold.PATCH_APPLIED_ROWS,
           Threshold.REDO_LOG_BYTES);
 
   private final PlantedFault fault;

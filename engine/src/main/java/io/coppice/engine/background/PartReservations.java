@@ -6,10 +6,14 @@ import io.coppice.base.time.TimeSource;
 import io.coppice.engine.store.Mutations;
 import io.coppice.parts.name.PartName;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
@@ -25,6 +29,10 @@ public final class PartReservations {
   /** Names as before any mutation. */
   @GuardedBy("lock")
   private final Set<PartName> names = new HashSet<>();
+
+  /** The data versions that some of them are going to get. */
+  @GuardedBy("lock")
+  private final Map<PartName, Long> versions = new HashMap<>();
 
   private static PartName unmutated(PartName name) {
     return Mutations.through(name, 0);
@@ -45,6 +53,31 @@ public final class PartReservations {
     }
   }
 
+  /** Says which data version the work on some taken parts gives its result. */
+  public void noteVersion(Collection<PartName> taken, long version) {
+    lock.lock();
+    try {
+      taken.forEach(name -> versions.put(unmutated(name), version));
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** The coming versions of those of some parts that are taken; empty where one is not known. */
+  public List<OptionalLong> versions(Collection<PartName> some) {
+    lock.lock();
+    try {
+      List<OptionalLong> coming = new ArrayList<>();
+      for (PartName name : among(some)) {
+        Long version = versions.get(unmutated(name));
+        coming.add(version == null ? OptionalLong.empty() : OptionalLong.of(version));
+      }
+      return coming;
+    } finally {
+      lock.unlock();
+    }
+  }
+
   /** Gives parts back that were taken. */
   public void free(Collection<PartName> taken) {
     freeing(taken).run();
@@ -58,6 +91,7 @@ public final class PartReservations {
       try {
         for (PartName name : plain) {
           names.remove(name);
+          versions.remove(name);
         }
         freed.signalAll();
       } finally {

@@ -128,7 +128,7 @@ record TableBackups(
             .toList();
     List<AbstractMergeTreeStorage> updated =
         tables.stream()
-            .filter(table -> withData && table.state().partSet().hasPatches())
+            .filter(table -> withData && table.state().isPatched())
             .sorted(Comparator.comparing(AbstractMergeTreeStorage::uuid))
             .toList();
     Map<ReplicatedStorage, PartitionVersion> synced = new LinkedHashMap<>();

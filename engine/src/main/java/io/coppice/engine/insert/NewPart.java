@@ -17,7 +17,9 @@ public record NewPart(
     /** It covers an active part, and has the changed rows of that. */
     REPLACES,
     /** It covers an active part, and has no rows. */
-    DROPS
+    DROPS,
+    /** It is a patch, or replaces a part. Its commit knows the cells that it changes. */
+    UPDATES
   }
 
   /** The directory of an insert's part is this and the part's name. */

@@ -8,6 +8,7 @@ import io.coppice.engine.table.PartitionCommands;
 import io.coppice.engine.table.TableState;
 import io.coppice.engine.version.JointPublications;
 import io.coppice.parts.name.PartName;
+import io.coppice.parts.set.ChangedCells;
 import io.coppice.parts.set.Part;
 import io.coppice.replicated.producer.PositionChange;
 import java.io.IOException;
@@ -35,6 +36,7 @@ public final class PlainCommit implements AutoCloseable {
   private final Optional<JointPublications.Publication> publication;
   private Optional<CommitIds> ids = Optional.empty();
   private Optional<PositionChange> position = Optional.empty();
+  private Optional<ChangedCells> cells = Optional.empty();
 
   /** Where each numbered part lies until it is placed. */
   private final Map<PartName, String> directories = new LinkedHashMap<>();
@@ -80,6 +82,12 @@ public final class PlainCommit implements AutoCloseable {
 
   PlainCommit with(PositionChange change) {
     position = Optional.of(change);
+    return this;
+  }
+
+  /** Says which cells the parts change that update rows. */
+  public PlainCommit changing(ChangedCells changed) {
+    cells = Optional.of(changed);
     return this;
   }
 
@@ -159,6 +167,8 @@ public final class PlainCommit implements AutoCloseable {
       staged.add(part);
       if (parts.get(i).effect() == NewPart.Effect.DROPS) {
         part.noteDrop();
+      } else if (parts.get(i).effect() == NewPart.Effect.UPDATES) {
+        part.noteChanges(cells.orElseThrow());
       }
       renames.put(parts.get(i).directory(), names.get(i).text());
     }

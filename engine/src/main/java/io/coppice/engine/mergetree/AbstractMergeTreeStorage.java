@@ -798,9 +798,11 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
     try (StatementLock.Held paused = source.pauseUpdates()) {
       List<Part> before = table.partSet().active();
       // A damaged part must not stop the commands that remove or replace it.
-      writePatches(
-          !(command instanceof Alter.FreezePartition
-              || command instanceof Alter.MovePartitionToTable));
+      if (!(command instanceof Alter.DropPartition)) {
+        writePatches(
+            !(command instanceof Alter.FreezePartition
+                || command instanceof Alter.MovePartitionToTable));
+      }
       if (command instanceof Alter.ReplacePartition) {
         source.writePatches();
       }
@@ -909,7 +911,8 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
     dropIgnoredRows();
     if (patches(delete)) {
       updates.run(update, delete.settings(), changed);
-    } else {
+    } else if (delete.settings().containsKey(ChangeKeys.LIGHTWEIGHT_DELETE_MODE.name())
+        || !updates.runIfFew(update, delete.settings(), changed)) {
       mutate(List.of(update), delete.settings(), ChangeKeys.LIGHTWEIGHT_DELETES_SYNC, changed);
     }
   }
@@ -987,7 +990,11 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
         }
       }
     }
-    alter(new Alter(update.table(), List.of(update.update()), update.settings()), changed);
+    Alter alter = new Alter(update.table(), List.of(update.update()), update.settings());
+    context.alters().check(this, alter.commands());
+    if (!updates.runIfFew(update.update(), update.settings(), changed)) {
+      alter(alter, changed);
+    }
   }
 
   /** Stores a definition and files in one step with the views that follow its commands. */

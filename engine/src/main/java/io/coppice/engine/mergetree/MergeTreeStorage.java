@@ -252,6 +252,9 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
     try {
       Optional<BackgroundTask> work =
           mutating.hasUnfinished() ? merges.next(false).or(mutating::next) : Optional.empty();
+      if (work.isEmpty()) {
+        work = mutating.nextPatched();
+      }
       return work.isPresent() ? work : merges.next(true);
     } catch (EngineException e) {
       if (e.code().equals(ErrorCode.UNKNOWN_TABLE)) {

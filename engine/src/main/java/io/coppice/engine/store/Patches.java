@@ -12,8 +12,10 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.LongStream;
 
 /**
  * The patch parts that lightweight UPDATEs have left: which a part has yet to get. Merges and
@@ -93,15 +95,35 @@ public final class Patches {
    * part to have got all of a patch or nothing.
    *
    * @param patch any of their partition
-   * @param busy parts that are being written anew, to a version that may be any patch's
+   * @param coming the versions of the parts that are being written anew. An unknown one may be that
+   *     of any patch
    */
-  public static List<Long> borders(PartName patch, List<PartName> active, Set<PartName> busy) {
+  public static List<Long> borders(
+      List<PartName> active, PartName patch, List<OptionalLong> coming) {
     String patched = patch.patchedPartition().orElseThrow();
-    boolean any = busy.stream().anyMatch(part -> part.partition().equals(patched));
-    return active.stream()
-        .filter(part -> part.partition().equals(any ? patch.partition() : patched))
-        .map(part -> part.dataVersion() + 1)
+    boolean any = coming.stream().anyMatch(OptionalLong::isEmpty);
+    return LongStream.concat(
+            coming.stream().flatMapToLong(OptionalLong::stream),
+            active.stream()
+                .filter(part -> part.partition().equals(any ? patch.partition() : patched))
+                .mapToLong(PartName::dataVersion))
+        .mapToObj(version -> version + 1)
         .toList();
+  }
+
+  /** Whether a part has yet to get a patch, and may have rows that it names. */
+  public static boolean isNeeded(Part patch, Part part) {
+    try {
+      LoadedPart p = patch.loaded().orElseThrow();
+      return pending(patch.name(), part.name())
+          && io.coppice.parts.format.SourcePartsFile.read(
+                  p.readAll("source_parts.dat", 1 << 26), "x")
+              .sources()
+              .stream()
+              .anyMatch(s -> !PartName.parse(s.part()).disjoint(part.name()));
+    } catch (java.io.IOException e) {
+      return true;
+    }
   }
 
   /** A part as it reads with patches. */

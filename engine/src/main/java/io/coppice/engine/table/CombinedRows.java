@@ -20,10 +20,10 @@ import java.util.function.Predicate;
  * their ids, and a combined row keeps one of those. A later patch would overwrite the sum with the
  * value of that one row, so such a merge must have read all patches of its sources. Stateless.
  */
-final class CombinedRows {
+public final class CombinedRows {
   private CombinedRows() {}
 
-  static boolean areComparedBy(TableDefinition table) {
+  public static boolean areComparedBy(TableDefinition table) {
     return table.kind() != MergingKind.PLAIN || areMadeByTtl(table);
   }
 

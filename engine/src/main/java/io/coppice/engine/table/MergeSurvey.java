@@ -1,6 +1,7 @@
 package io.coppice.engine.table;
 
 import io.coppice.engine.alter.Footprint;
+import io.coppice.engine.background.PartReservations;
 import io.coppice.engine.store.Mutations.Mutation;
 import io.coppice.engine.store.Patches;
 import io.coppice.merge.select.CandidatePart;
@@ -42,6 +43,7 @@ record MergeSurvey(
       TableState.Present present,
       Collection<String> partitions,
       Function<List<PartName>, Set<PartName>> awayAmong,
+      PartReservations inUse,
       boolean inBackground) {
     PartSet set = table.partSet();
     List<Part> parts = new ArrayList<>();
@@ -68,15 +70,15 @@ record MergeSurvey(
       if (first.patch()) {
         String patched = first.patchedPartition().orElseThrow();
         // In this order, a merge that ends meanwhile counts as busy or by its result.
-        Set<PartName> busy =
-            awayAmong.apply(set.activeIn(patched).stream().map(Part::name).toList());
+        List<OptionalLong> coming =
+            inUse.versions(set.activeIn(patched).stream().map(Part::name).toList());
         borders.addAll(
             Patches.borders(
-                first,
                 Stream.concat(set.activeIn(patched).stream(), settled.stream())
                     .map(Part::name)
                     .toList(),
-                busy));
+                first,
+                coming));
       }
       // One of level 0 without a mutation keeps no merge from closing its gap.
       List<PartName> others = set.uncoveredInactive(partition);

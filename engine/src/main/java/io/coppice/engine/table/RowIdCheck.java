@@ -9,11 +9,11 @@ import io.coppice.parts.set.PartState;
 import java.io.IOException;
 import java.util.BitSet;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import org.apache.arrow.vector.BaseIntVector;
 
 /**
@@ -22,9 +22,10 @@ import org.apache.arrow.vector.BaseIntVector;
  * release bb22a77 write such parts when they store only the offsets, or attach parts of another
  * table.
  *
- * <p>The ids of a part are read once. Used by one UPDATE at a time.
+ * <p>The ids of a part are read once. Parts that are made of checked ones need no check.
+ * Thread-safe.
  */
-final class RowIdCheck {
+public final class RowIdCheck {
   /** The offsets of that many blocks are held at a time. */
   private static final long BLOCKS_PER_PASS = 1 << 18;
 
@@ -33,30 +34,27 @@ final class RowIdCheck {
 
   private final TableState table;
   private final SnapshotReader reader;
-  private final Set<PartName> sound = new HashSet<>();
 
-  RowIdCheck(TableState table, SnapshotReader reader) {
+  public RowIdCheck(TableState table) {
     this.table = table;
-    this.reader = reader;
+    this.reader = new SnapshotReader(table);
   }
 
-  /** The partitions, among the given ones, with a part whose ids are repeated or not its own. */
-  Set<String> ambiguous(Set<String> partitions) throws IOException {
+  /** The partitions of those of some parts whose ids are repeated or not its own. */
+  public Set<String> ambiguous(Predicate<PartName> among) throws IOException {
     Set<String> found = new TreeSet<>();
     for (boolean again = true; again; ) {
       again = false;
-      List<Part> active = table.partSet().active();
-      sound.retainAll(new HashSet<>(active.stream().map(Part::name).toList()));
-      for (Part part : active) {
+      for (Part part : table.partSet().active()) {
         PartName name = part.name();
-        if (partitions.contains(name.partition())
-            && !found.contains(name.partition())
-            && !sound.contains(name)
-            && IDS.stream().anyMatch(part.loaded().orElseThrow().columns()::containsKey)) {
+        if (!name.patch()
+            && !part.hasOwnIds()
+            && among.test(name)
+            && !found.contains(name.partition())) {
           if (!hasOwnIds(name)) {
             found.add(name.partition());
           } else if (part.state() == PartState.ACTIVE) {
-            sound.add(name);
+            part.noteOwnIds();
           } else {
             again = true; // it was merged, maybe before it was read
           }

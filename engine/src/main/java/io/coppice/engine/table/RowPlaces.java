@@ -301,7 +301,6 @@ public final class RowPlaces {
    * @param movedAdded whether those ids have changed
    */
   public void checkInTransaction(List<Part> parts, boolean hasAdded, boolean movedAdded) {
-    requireUnpatched(parts);
     requireSameBlocks();
     requireFirst(parts); // a conflict would be retried with the same values
     boolean keepsIds = !hasAdded && RowIds.of(table).stored();

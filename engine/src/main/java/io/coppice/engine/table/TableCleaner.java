@@ -2,8 +2,12 @@ package io.coppice.engine.table;
 
 import io.coppice.engine.background.PartReservations;
 import io.coppice.engine.runtime.Cleanup;
+import io.coppice.engine.store.Patches;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.MergeKeys;
 import io.coppice.language.setting.TableKeys;
 import io.coppice.parts.name.PartName;
+import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.set.DroppedParts;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartCleaner;
@@ -28,6 +32,12 @@ public final class TableCleaner {
 
   /** With less free space, a statement deletes all files itself. */
   private static final long AMPLE_BYTES = 1L << 30;
+
+  /** The replaced parts of a table may always take this much. */
+  private static final long MIN_KEPT_BYTES = 4 << 20;
+
+  /** About what the file system adds to the size of a part. */
+  private static final long DIRECTORY_BYTES = 48 << 10;
 
   /** The renamed directories that are left to the background, or to the next start. */
   private final Queue<String> deferred = new ConcurrentLinkedQueue<>();
@@ -87,6 +97,7 @@ public final class TableCleaner {
   public void cleanOutdated() {
     BooleanSupplier wanted = () -> table.isOpen() && waitingStatements.get() == 0;
     deleteDeferred(wanted);
+    shortenLifetimes();
     if (!parts.hasAged() && table.dropLists().isEmpty()) {
       return;
     }
@@ -95,6 +106,33 @@ public final class TableCleaner {
         // More may be checked already.
       }
     }
+  }
+
+  /**
+   * A table that changes often would fill the disk with replaced parts. They need not wait if their
+   * replacements are as durable as they are.
+   */
+  private void shortenLifetimes() {
+    if (!table.smallParts().isBusy() && !table.patchUse().hasRecentChange()) {
+      return;
+    }
+    Map<String, Literal> settings = table.create().settings();
+    boolean replacementsDurable =
+        table.durable()
+            ? !settings.containsKey(MergeKeys.MIN_ROWS_TO_FSYNC_AFTER_MERGE.name())
+            : !table.definition().settings().fsyncAfterInsert();
+    if (!replacementsDurable || settings.containsKey(TableKeys.OLD_PARTS_LIFETIME.name())) {
+      return;
+    }
+    long[] room = {Math.max(MIN_KEPT_BYTES, parts.totals().sizeBytes() / 2)};
+    parts.shortenLifetimes(
+        part -> {
+          if (table.smallParts().isOnlyLogged(part.name())) {
+            return true;
+          }
+          room[0] -= DIRECTORY_BYTES + part.loaded().map(LoadedPart::sizeBytes).orElse(0L);
+          return room[0] < 0 && table.durable();
+        });
   }
 
   /**
@@ -148,14 +186,10 @@ public final class TableCleaner {
     try {
       for (String partition : parts.patchedPartitions()) {
         List<Part> patches = parts.patchesOf(partition);
-        long reached =
-            parts.activeIn(partition).stream()
-                .mapToLong(part -> part.name().dataVersion())
-                .min()
-                .orElse(Long.MAX_VALUE);
+        List<Part> rows = parts.activeIn(partition);
         patches.stream()
+            .filter(patch -> rows.stream().noneMatch(part -> Patches.isNeeded(patch, part)))
             .map(Part::name)
-            .filter(patch -> patch.dataVersion() <= reached)
             .forEach(this::removeUnlessInUse);
       }
     } finally {

@@ -104,6 +104,16 @@ public final class TableContents {
     return change <= active.change() && hidden.stream().allMatch(part::disjoint);
   }
 
+  /** Whether all changes of a part's rows since these contents are in their {@link #removals}. */
+  public boolean knowsChangesOf(Part part) {
+    return part.rewritten() <= active.change();
+  }
+
+  /** Whether the rows of a part that these contents had still have their ids. */
+  public boolean hasIdsOf(Part part) {
+    return part.renumbered() <= active.change();
+  }
+
   /** Tells the inserted parts that may be older than these contents, and have no rows in them. */
   public Predicate<PartName> emptied() {
     List<Part> filled =

@@ -32,6 +32,7 @@ import io.coppice.merge.select.MergeChooser;
 import io.coppice.merge.select.MergeDecision;
 import io.coppice.merge.select.MergeDecision.MergedAlready;
 import io.coppice.merge.select.MergeDecision.Nothing;
+import io.coppice.merge.select.MergeKind;
 import io.coppice.merge.select.MergeLimits;
 import io.coppice.merge.select.MergePool;
 import io.coppice.merge.select.MergePredicate;
@@ -332,6 +333,25 @@ public final class TableMerges {
     }
   }
 
+  /** Begins the merge of a part by itself, which leaves its deleted rows out. */
+  Optional<BackgroundTask> alone(PartName name) throws IOException {
+    choosing.lock();
+    try {
+      TableState.Present present = table.presentIfOpen();
+      MergeSurvey survey = survey(present, List.of(name.partition()), true);
+      return survey.parts().stream()
+          .filter(part -> part.name().equals(name) && !table.disks().resting(part))
+          .map(part -> candidate(part, present.definition(), time.wallMillis()))
+          .filter(part -> survey.against(part).isEmpty())
+          .findFirst()
+          .map(part -> new PartRange(List.of(part)))
+          .map(range -> new MergeDecision.Merge(range, MergeKind.REGULAR, false, false))
+          .flatMap(merge -> begin(present, merge, OptimizeOptions.ONE));
+    } finally {
+      choosing.unlock();
+    }
+  }
+
   /** Whether {@link #next} would find nothing. It takes no lock of the table. */
   public boolean isIdle() {
     return search.isIdle();
@@ -383,7 +403,7 @@ public final class TableMerges {
 
   MergeSurvey survey(TableState.Present present, List<String> partitions, boolean inBackground) {
     return MergeSurvey.of(
-        table, present, partitions, inBackground ? this::away : inUse::among, inBackground);
+        table, present, partitions, inBackground ? this::away : inUse::among, inUse, inBackground);
   }
 
   private Set<PartName> away(List<PartName> parts) {
@@ -537,6 +557,7 @@ public final class TableMerges {
         } finally {
           lock.unlock();
         }
+        inUse.noteVersion(sources, run.result().dataVersion());
         planned(merge);
         begun = true;
         return Optional.of(run);

@@ -119,6 +119,10 @@ public final class TableMutations {
     this.digests = new LookupDigests(table.directory());
   }
 
+  void lookForWork() {
+    lookForWork.run();
+  }
+
   TableMerges merges() {
     return merges;
   }
@@ -140,9 +144,45 @@ public final class TableMutations {
         : begin(Long.MAX_VALUE, false, part -> !backoffs.waits(part)).map(run -> run);
   }
 
-  /** Whether no part waited at the last look. It takes no lock. */
+  /** Takes a part whose patches are due, if one can go on. The caller carries the work out. */
+  public Optional<BackgroundTask> nextPatched() throws IOException {
+    if (!table.partSet().hasPatches() || merges.stopped() || TableProtection.readOnly(table)) {
+      return Optional.empty();
+    }
+    for (Part part : DuePatches.parts(table)) {
+      PartName name = part.name();
+      TableState.Present present = table.present();
+      // The patches come first, so that a mutation before one of them is found.
+      List<Part> patches =
+          Patches.of(name, table.partSet().patchesOf(name.partition()), Long.MAX_VALUE);
+      if (patches.isEmpty()
+          || merges.inUse().has(name)
+          || backoffs.waits(name)
+          || !mutations.pending(name).isEmpty()) {
+        continue;
+      }
+      Optional<BackgroundTask> work =
+          (isMostlyDeleted(part, patches) ? merges.alone(name) : Optional.<BackgroundTask>empty())
+              .or(() -> begin(new Due(name, List.of(), patches), present));
+      if (work.isPresent()) {
+        return work;
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** A part that cannot be read fails in its mutation, which then waits. */
+  private boolean isMostlyDeleted(Part part, List<Part> patches) {
+    try {
+      return DuePatches.isMostlyDeleted(table, part, patches);
+    } catch (IOException | EngineException e) {
+      return false;
+    }
+  }
+
+  /** Whether no part waited at the last look, and none has patches. */
   public boolean isIdle() {
-    return waiting.wasEmpty();
+    return waiting.wasEmpty() && !table.partSet().hasPatches();
   }
 
   /**
@@ -366,6 +406,7 @@ public final class TableMutations {
       } finally {
         lock.unlock();
       }
+      merges.inUse().noteVersion(taken, run.result().dataVersion());
       begun = true;
       return Optional.of(run);
     } catch (EngineException e) {
@@ -389,7 +430,9 @@ public final class TableMutations {
     Part part =
         held.parts().stream().filter(p -> p.name().equals(due.part())).findFirst().orElseThrow();
     LoadedPart loaded = part.loaded().orElseThrow();
-    RowIds rowIds = RowIds.of(table);
+    List<MutationChain.Step> steps = steps(due, present);
+    RowIds rowIds =
+        RowIds.of(table, loaded, steps.stream().flatMap(step -> step.commands().stream()).toList());
     MutationOptions options =
         MutationOptions.of(rowIds.applyTo(present.entry().create().settings()));
     TableDisks.Reservation space = table.disks().reserveBeside(part);
@@ -402,7 +445,7 @@ public final class TableMutations {
           held,
           new MutationChain(
               new MutationTask.Source(loaded, due.part().text()),
-              steps(due, present),
+              steps,
               (source, step, name) -> {
                 // The time comes first: the look at the mutations then finds all earlier updates.
                 Surroundings now =
@@ -525,6 +568,9 @@ public final class TableMutations {
       if (!taken) {
         Cleanup.run("delete " + directory, () -> table.directory().deleteRecursively(directory));
       }
+    }
+    if (run.numbers().isEmpty()) {
+      table.patchUse().noteChange();
     }
     mutations.succeeded(run.source());
     if (run.numbers().isEmpty() || run.numbers().get(0) <= waiting.finished()) {

@@ -71,6 +71,7 @@ public final class TableState {
   private final PartSet parts;
   private final LinkedFiles linkedFiles;
   private final SmallParts smallParts;
+  private final PatchUse patchUse;
   private final Mutations mutations;
   private final RestoreList ownRestores;
   private final RestoredRows restoredRows = new RestoredRows(this);
@@ -219,6 +220,7 @@ public final class TableState {
       long block = Math.max(part.name().maxBlock(), part.name().mutation());
       lastBlock.accumulateAndGet(block, Math::max);
     }
+    this.patchUse = new PatchUse(config.time());
     this.smallParts = new SmallParts(this);
     parts.committingBy(smallParts::commit);
     this.publisher = new TablePublisher(this, frozen());
@@ -234,6 +236,20 @@ public final class TableState {
         now.dataVersion(),
         now.lastMutation(),
         mutations.frozenForReads());
+  }
+
+  public PatchUse patchUse() {
+    return patchUse;
+  }
+
+  /** Whether it has patches, or may soon have some. */
+  public boolean isPatched() {
+    return parts.hasPatches() || patchUse.needsIds();
+  }
+
+  /** A new patch must have a higher version, or parts would count as having it. */
+  public long highestVersion() {
+    return Math.max(parts.highestVersion(), mutations.last());
   }
 
   public SmallParts smallParts() {

@@ -1,17 +1,19 @@
 package io.coppice.engine.table;
 
-import io.coppice.base.disk.Disk;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.TimeSource;
 import io.coppice.engine.Replication;
+import io.coppice.engine.TableProtection;
 import io.coppice.engine.alter.Footprint;
 import io.coppice.engine.alter.MutationSettings;
 import io.coppice.engine.alter.RowRules;
+import io.coppice.engine.store.Patches;
+import io.coppice.expression.compile.Effects;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.Alter;
-import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.merge.mutate.MutationChain;
 import io.coppice.merge.mutate.MutationOptions;
 import io.coppice.merge.mutate.UpdatedRows;
@@ -19,19 +21,12 @@ import io.coppice.parts.column.Encodings;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.BatchStream;
-import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.parts.scan.Scan;
+import io.coppice.parts.set.Part;
+import io.coppice.parts.set.Removals;
 import io.coppice.parts.table.TableDefinition;
-import io.coppice.parts.table.TableDefinition.TtlKind;
-import io.coppice.parts.table.TableDependencies;
-import io.coppice.parts.write.PartBuilder;
-import io.coppice.parts.write.PatchParts;
-import io.coppice.parts.write.WrittenPart;
 import java.io.IOException;
 import java.time.ZoneOffset;
-import java.util.Collections;
-import java.util.HashSet;
-import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -74,7 +69,7 @@ public final class TableUpdates {
       Renumbering renumbering) {
     this.mutating = mutating;
     this.renumbering = renumbering;
-    this.ids = new RowIdCheck(table, reader);
+    this.ids = new RowIdCheck(table);
     this.commands = commands;
     this.table = table;
     this.reader = reader;
@@ -83,19 +78,9 @@ public final class TableUpdates {
 
   /** Why a table can't have such updates; empty if it can. */
   public Optional<String> obstacle() {
-    if (Replication.of(table.create())) {
-      return Optional.of(
-          "table "
-              + table.name().text()
-              + " is replicated, and patch parts are not written for such; use ALTER TABLE …"
-              + " UPDATE");
-    }
-    for (ColumnDefinition column : table.definition().columns()) {
-      if (PatchParts.reserves(column.name())) {
-        return Optional.of(
-            "lightweight updates need the virtual column %s, which a column of table %s hides"
-                .formatted(column.name(), table.name().text()));
-      }
+    Optional<String> ofTable = PatchLimits.obstacle(table);
+    if (ofTable.isPresent()) {
+      return ofTable;
     }
     MutationOptions options = MutationOptions.of(table.create().settings());
     String lacking =
@@ -108,49 +93,79 @@ public final class TableUpdates {
             .formatted(lacking, table.name().text(), lacking));
   }
 
-  /**
-   * The same for one update. Merges go by the expiry times that parts have stored, and only a
-   * mutation renews those.
-   */
+  /** The same for one update. */
   public Optional<String> obstacle(Alter.Update update) {
     return obstacle()
-        .or(
-            () ->
-                changesExpiry(table.definition(), update)
-                    ? Optional.of(
-                        "a patch cannot change when rows expire; use ALTER TABLE … UPDATE")
-                    : Optional.empty())
-        .or(() -> unstoredInput(update));
+        .or(() -> PatchLimits.obstacle(table.present(), table.partSet().active(), update));
   }
 
-  /** A patch has the same columns for all parts, so it cannot follow a default that some lack. */
-  private Optional<String> unstoredInput(Alter.Update update) {
-    TableState.Present present = table.present();
-    return TableDependencies.of(present.definition())
-        .renewedAfter(
-            assigned(update),
-            column ->
-                table.partSet().active().stream()
-                    .filter(part -> !part.name().patch())
-                    .anyMatch(part -> !present.seen(part, List.of()).holds(column.name())))
-        .stream()
-        .filter(column -> column.defaultKind() == DefaultKind.DEFAULT)
-        .findFirst()
-        .map(
-            column ->
-                "a patch cannot renew what is computed from column %s, which some parts lack; use ALTER TABLE … UPDATE"
-                    .formatted(column.name()));
-  }
-
-  private static boolean changesExpiry(TableDefinition table, Alter.Update update) {
-    if (table.ttl().isEmpty()) {
+  /**
+   * Carries an update out if it finds few rows, and has to wait for nothing. The table needs no
+   * setting for that.
+   *
+   * @return false if a mutation must do it; nothing is changed then
+   */
+  public boolean runIfFew(Alter.Update update, Map<String, Literal> settings, ChangedRows changed)
+      throws IOException {
+    if (QueryKeys.STANDARD_SQL.in(settings) || !mayBeFew(update)) {
       return false;
     }
-    TableDependencies dependencies = TableDependencies.of(table);
-    Set<String> changed = Footprint.of(List.of(update), table).writes();
-    return table.ttl().stream()
-        .filter(rule -> rule.kind() != TtlKind.MOVE && rule.kind() != TtlKind.RECOMPRESSION)
-        .anyMatch(rule -> !Collections.disjoint(dependencies.ttlInputs(rule), changed));
+    boolean[] done = {false};
+    try (StatementLock.Held own = turn.take()) {
+      table.using(() -> done[0] = attemptIfFew(update, settings, changed));
+    }
+    return done[0];
+  }
+
+  private boolean mayBeFew(Alter.Update update) {
+    List<Part> active = table.partSet().active();
+    return !table.readOnly()
+        && !TableProtection.readOnly(table)
+        && PatchLimits.fewRows(active) > 0
+        && !mutating.hasUnfinished()
+        && !mutating.merges().stopped()
+        && mutating.merges().secondAttempts().isEmpty()
+        && Patches.among(active).size() < PatchLimits.MAX_PATCHES
+        && Effects.isDeterministic(update.where())
+        && update.assignments().stream().allMatch(one -> Effects.isDeterministic(one.expression()))
+        && PatchLimits.allow(table, table.present(), active, update);
+  }
+
+  private boolean attemptIfFew(
+      Alter.Update update, Map<String, Literal> settings, ChangedRows changed) throws IOException {
+    RowPlaces places = new RowPlaces(table, List.of(update), settings);
+    if (places.areUsed() || !ids.ambiguous(ChangedRows.parts(table, update)).isEmpty()) {
+      return false;
+    }
+    boolean done = false;
+    table.patchUse().begin();
+    try {
+      table.commits().writeLock().lock(); // a merge without row ids has ended, or will not
+      table.commits().readLock().lock();
+      table.commits().writeLock().unlock();
+      mutating.merges().patching().lock();
+      try {
+        done =
+            mayBeFew(update)
+                && patch(
+                        pinned(update, settings),
+                        places,
+                        changed,
+                        PatchLimits.fewRows(table.partSet().active()))
+                    .filter(Set::isEmpty)
+                    .isPresent();
+        return done;
+      } finally {
+        mutating.merges().patching().unlock();
+        table.commits().readLock().unlock();
+      }
+    } finally {
+      table.patchUse().end(done);
+    }
+  }
+
+  private Alter.Update pinned(Alter.Update update, Map<String, Literal> settings) {
+    return (Alter.Update) new MutationSettings(table.definition(), settings, time).pinned(update);
   }
 
   /**
@@ -206,12 +221,7 @@ public final class TableUpdates {
           || !mutating.merges().secondAttempts().isEmpty()) {
         return false;
       }
-      ambiguous =
-          patch(
-              (Alter.Update)
-                  new MutationSettings(table.definition(), settings, time).pinned(update),
-              places,
-              changed);
+      ambiguous = patch(pinned(update, settings), places, changed, Long.MAX_VALUE).orElseThrow();
     } finally {
       mutating.merges().patching().unlock();
       table.commits().readLock().unlock();
@@ -232,7 +242,7 @@ public final class TableUpdates {
     if (commands.isEmpty()) {
       return false;
     }
-    Set<String> assigned = assigned(update);
+    Set<String> assigned = PatchLimits.assigned(update);
     // The mutation would store an array that the Nested gets later with the old lengths.
     if (now.storedColumns().stream()
         .filter(column -> assigned.contains(column.name()) && column.type().isArray())
@@ -240,12 +250,6 @@ public final class TableUpdates {
       return true;
     }
     return Footprint.of(commands, now).affects(Footprint.of(List.of(update), now));
-  }
-
-  private static Set<String> assigned(Alter.Update update) {
-    Set<String> names = new HashSet<>();
-    update.assignments().forEach(assignment -> names.add(assignment.column()));
-    return names;
   }
 
   private void requireEnabled(Alter.Update update) {
@@ -256,86 +260,60 @@ public final class TableUpdates {
             });
   }
 
-  /** Lets updates wait until the result is closed. */
+  /** Lets all changes of rows by patches and transactions wait until the result is closed. */
   public StatementLock.Held pause() {
-    return obstacle().isPresent() ? () -> {} : turn.take();
+    return Replication.of(table.create()) ? () -> {} : turn.take();
   }
 
-  /** Returns the partitions whose rows need new ids first; the update is done if there are none. */
-  private Set<String> patch(Alter.Update update, RowPlaces places, ChangedRows changed)
-      throws IOException {
+  /**
+   * Returns the partitions whose rows need new ids first; the update is done if there are none.
+   * Empty if it finds more rows than a limit.
+   */
+  private Optional<Set<String>> patch(
+      Alter.Update update, RowPlaces places, ChangedRows changed, long maxRows) throws IOException {
     TableDefinition now = table.definition();
     RowRules.checkUpdate(now, update);
     UniqueKey.checkUpdate(table, update);
     Surroundings here = new Surroundings(time, chance, ZoneOffset.UTC).atThisMoment();
     UpdatedRows rows = UpdatedRows.of(now, update, here);
-
-    Set<String> read = new LinkedHashSet<>(rows.inputs());
-    read.addAll(PatchParts.PLACE);
-    try (BatchStream found =
-        reader
-            .scanCommitted(ChangedRows.parts(table, update))
-            .usingColumnCache(false)
-            .in(here)
-            .columns(List.copyOf(read))
-            .where(update.where())
-            .open(table.allocator())) {
-      return patch(found, rows, here, places, changed);
-    }
-  }
-
-  /** The version is taken after the snapshot, because a newer part would not get the patch. */
-  private Set<String> patch(
-      BatchStream found, UpdatedRows rows, Surroundings here, RowPlaces places, ChangedRows changed)
-      throws IOException {
-    long version = table.nextBlock();
-    PatchParts parts = PatchParts.of(table.definition(), rows.columns(), version);
-    String temporary = "tmp_patch_" + version;
-    Disk directory = table.directory();
-    try {
-      List<WrittenPart> written = write(parts, rows, found, here, directory.within(temporary));
+    Scan matching =
+        reader.scanCommitted(ChangedRows.parts(table, update)).in(here).where(update.where());
+    // The version is taken after the snapshot, because a newer part would not get the patch.
+    try (BatchStream found = PatchWriter.open(table, matching, rows);
+        PatchWriter writer = new PatchWriter(table, now, rows.columns(), table.nextBlock(), here)) {
+      Optional<MatchedRows> matched = writer.add(found, rows, maxRows);
+      if (matched.isEmpty()) {
+        return Optional.empty();
+      }
+      Map<PartName, String> parts = writer.finish();
       places.requireSameParts(); // only now is it known which parts were read
-      Set<String> ambiguous =
-          ids.ambiguous(
-              written.stream()
-                  .flatMap(part -> part.name().patchedPartition().stream())
-                  .collect(Collectors.toSet()));
-      if (ambiguous.isEmpty()) {
-        commit(temporary, version, written);
-        changed.patched(written.stream().mapToLong(WrittenPart::rowCount).sum());
+      Set<String> partitions =
+          parts.keySet().stream()
+              .flatMap(part -> part.patchedPartition().stream())
+              .collect(Collectors.toSet());
+      Set<String> ambiguous = ids.ambiguous(part -> partitions.contains(part.partition()));
+      if (ambiguous.isEmpty() && !parts.isEmpty()) {
+        commit(parts, matched.get());
       }
-      return ambiguous;
-    } finally {
-      table.deleteTemporary(temporary);
-    }
-  }
-
-  private List<WrittenPart> write(
-      PatchParts parts, UpdatedRows rows, BatchStream found, Surroundings here, Disk directory)
-      throws IOException {
-    try (PartBuilder builder =
-        PartBuilder.open(parts.table(), directory, here, table.allocator()).patching(parts)) {
-      while (found.next()) {
-        rows.compute(found.batch(), PatchParts.PLACE, table.allocator(), builder::add);
-      }
-      return builder.finish();
+      changed.patched(matched.get().count());
+      return Optional.of(ambiguous);
     }
   }
 
   /** Puts the parts among those of the table, all at once. */
-  private void commit(String temporary, long version, List<WrittenPart> written)
-      throws IOException {
-    Map<PartName, String> parts = new LinkedHashMap<>();
-    for (WrittenPart part : written) {
-      long block = table.nextBlock();
-      parts.put(
-          new PartName(part.name().partition(), block, block, 0, version),
-          temporary + "/" + part.name().text());
+  private void commit(Map<PartName, String> parts, MatchedRows matched) throws IOException {
+    List<Removals.Removal> lost = List.of(Removals.Removal.of(matched.cells()));
+    try {
+      if (parts.size() > 1 && !table.smallParts().areBuffered(parts.values())) {
+        table.smallParts().write(parts.values());
+        commands.add(table, parts);
+      } else {
+        table.partSet().replace(table.partSet().prepare(parts), List.of());
+      }
+    } finally {
+      table.partSet().note(lost); // afterwards, because an earlier snapshot must find it
     }
-    if (parts.size() > 1) {
-      commands.add(table, parts);
-    } else {
-      table.partSet().replace(table.partSet().prepare(parts), List.of());
-    }
+    table.patchUse().noteChange();
+    mutating.lookForWork();
   }
 }

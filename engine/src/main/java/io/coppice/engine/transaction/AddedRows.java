@@ -75,7 +75,7 @@ final class AddedRows {
 
   /** The parts get other block numbers at the commit, so they must not store these. */
   Map<String, Literal> settings() {
-    Map<String, Literal> settings = new RowIds(false).applyTo(schema.entry().create().settings());
+    Map<String, Literal> settings = RowIds.NONE.applyTo(schema.entry().create().settings());
     settings.put(PartKeys.ENABLE_BLOCK_NUMBER_COLUMN.name(), Literal.IntegerLiteral.of(0));
     return settings;
   }

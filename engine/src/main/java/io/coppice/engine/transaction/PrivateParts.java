@@ -7,6 +7,7 @@ import io.coppice.engine.disks.TableDisks;
 import io.coppice.engine.mergetree.AbstractMergeTreeStorage;
 import io.coppice.engine.store.Mutations;
 import io.coppice.engine.table.PartIntake;
+import io.coppice.engine.table.RowIds;
 import io.coppice.engine.table.TableState;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Alter;
@@ -18,6 +19,8 @@ import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.set.Part;
+import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.write.PatchParts;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
@@ -126,7 +129,7 @@ final class PrivateParts {
                 commands,
                 schema.definition(),
                 MutationOptions.of(settings),
-                space.directory(),
+                table.smallParts().directory(read.sizeBytes(), space.directory()),
                 surroundings,
                 table.allocator())) {
       task.copyingFrames();
@@ -151,19 +154,45 @@ final class PrivateParts {
       MergeOptions.Ttl ttl,
       Surroundings surroundings)
       throws IOException {
+    return merge(
+        sources,
+        name,
+        table.hooks().forWriting(schema.definition()),
+        storage.merges().options(settings).withTtl(ttl),
+        surroundings);
+  }
+
+  /** Merges patches of one partition. The latest values of each row remain. */
+  Part mergePatches(List<Part> patches, PartName name) throws IOException {
+    List<LoadedPart> sources = patches.stream().map(one -> one.loaded().orElseThrow()).toList();
+    return merge(
+        sources,
+        name,
+        PatchParts.merged(schema.definition(), sources.get(0).columns().keySet()),
+        storage.merges().options(RowIds.of(table).applyTo(schema.entry().create().settings())),
+        surroundings());
+  }
+
+  private Part merge(
+      List<LoadedPart> sources,
+      PartName name,
+      TableDefinition definition,
+      MergeOptions options,
+      Surroundings surroundings)
+      throws IOException {
     long bytes = sources.stream().mapToLong(LoadedPart::sizeBytes).sum();
     // Another transaction may merge to the same name.
     String place = table.temporary();
     String written = table.temporary();
     try (TableDisks.Reservation space =
         table.disks().reserveMerge(schema.definition(), sources, bytes, false)) {
-      space.directory().createDirectories(place);
+      table.smallParts().directory(bytes, space.directory()).createDirectories(place);
       try (MergeTask task =
           MergeTask.of(
               sources,
               name.text(),
-              table.hooks().forWriting(schema.definition()),
-              storage.merges().options(settings).withTtl(ttl),
+              definition,
+              options,
               space.directory().within(place),
               surroundings,
               table.allocator())) {

@@ -8,7 +8,6 @@ import io.coppice.engine.insert.PlainCommit;
 import io.coppice.engine.runtime.Cleanup;
 import io.coppice.engine.store.DeduplicationLog;
 import io.coppice.engine.store.Mutations;
-import io.coppice.engine.store.Patches;
 import io.coppice.engine.table.PartitionCommands;
 import io.coppice.engine.table.TableState;
 import io.coppice.engine.table.UniqueKey;
@@ -52,6 +51,9 @@ final class TableCommit implements AutoCloseable {
   private Runnable freeReserved = () -> {};
   private boolean user;
 
+  /** The lowest version of its patches. */
+  private long patchVersion = Long.MAX_VALUE;
+
   TableCommit(TableWrites writes) {
     this.writes = writes;
     this.table = writes.table;
@@ -65,12 +67,10 @@ final class TableCommit implements AutoCloseable {
     writes.requireSameDefinition();
     List<Part> added = writes.added.finish().stream().filter(writes::isKept).toList();
     List<NewPart> parts = new ArrayList<>();
-    if (!writes.changed.isEmpty()) {
-      for (Map.Entry<Part, List<Part>> holder : reserve().entrySet()) {
-        replaced.add(holder.getKey());
-        parts.add(replacement(holder.getKey(), holder.getValue()));
-      }
+    if (writes.changesSnapshot()) {
+      addChanges(parts);
       writes.storage.noteRemoval();
+      table.patchUse().noteChange();
     }
     for (Part part : added) {
       parts.add(
@@ -95,7 +95,30 @@ final class TableCommit implements AutoCloseable {
     if (writes.mayDrop()) {
       writes.storage.localInserts().forgetWith(commit, part -> !writes.ids.counts(part));
     }
-    return commit;
+    return commit.changing(writes.cells);
+  }
+
+  /** Adds the successors and the patches. */
+  private void addChanges(List<NewPart> parts) throws IOException {
+    RowConflicts conflicts = new RowConflicts(writes);
+    for (Map.Entry<Part, List<Part>> holder : reserve(conflicts).entrySet()) {
+      if (conflicts.fit(holder.getKey(), holder.getValue())) {
+        replaced.add(holder.getKey());
+        parts.add(replacement(holder.getKey(), holder.getValue()));
+      }
+    }
+    for (Part patch : writes.patches.finish()) {
+      patchVersion = Math.min(patchVersion, patch.name().dataVersion());
+      parts.add(
+          new NewPart(
+              writes.files.forCommit(patch),
+              patch.name(),
+              name -> {
+                long block = table.nextBlock();
+                return new PartName(name.partition(), block, block, 0, name.dataVersion());
+              },
+              NewPart.Effect.UPDATES));
+    }
   }
 
   private PartName numbered(PartName written) {
@@ -125,7 +148,9 @@ final class TableCommit implements AutoCloseable {
           writes.files.forCommit(next.get()),
           holder.name(),
           name -> Mutations.through(name, table.nextBlock()),
-          NewPart.Effect.REPLACES);
+          isSamePart(holder, sources) && writes.knowsChangedRows(sources.get(0))
+              ? NewPart.Effect.UPDATES
+              : NewPart.Effect.REPLACES);
     }
     String directory = table.temporary();
     empty.add(directory);
@@ -139,37 +164,49 @@ final class TableCommit implements AutoCloseable {
    */
   private Map<Part, List<Part>> holders() {
     Map<Part, List<Part>> holders = new LinkedHashMap<>();
-    writes
-        .changed
-        .keySet()
-        .forEach(old -> holders.put(writes.unchangedHolder(old), new ArrayList<>()));
-    for (Part old : writes.original()) {
+    List<Part> original = writes.original();
+    for (Part old : original) {
+      if (writes.changed.containsKey(old) || writes.patches.hasRowsOf(old)) {
+        holders.putIfAbsent(writes.holder(old), new ArrayList<>());
+      }
+    }
+    for (Part old : original) {
       table.partSet().covering(old.name()).map(holders::get).ifPresent(sources -> sources.add(old));
     }
     return holders;
   }
 
-  /** Waits for the merges and mutations of the {@link #holders}, and keeps further ones out. */
-  private Map<Part, List<Part>> reserve() throws IOException {
+  /**
+   * Waits for the mutations of the {@link #holders}. It also waits for the merges of those that
+   * need more than a patch, and keeps further ones out.
+   */
+  private Map<Part, List<Part>> reserve(RowConflicts conflicts) throws IOException {
     while (true) {
       Cancellation.current().check();
       writes.requireSameDefinition();
       Map<Part, List<Part>> holders = holders();
-      List<PartName> names = holders.keySet().stream().map(Part::name).toList();
+      if (holders.values().stream().anyMatch(List::isEmpty)) {
+        continue; // a merge has ended meanwhile
+      }
+      List<Part> needed =
+          holders.keySet().stream()
+              .filter(holder -> !conflicts.ignoresMerges(holder, holders.get(holder)))
+              .toList();
+      List<PartName> names = needed.stream().map(Part::name).toList();
       Runnable free = inUse.freeing(names);
-      if (names.stream().anyMatch(this::awaitsMutation)) {
+      if (holders.keySet().stream().map(Part::name).anyMatch(this::awaitsMutation)) {
         writes.storage.mutating().finishAll();
       } else if (!inUse.take(names)) {
         writes
             .storage
             .merges()
             .cancelUsing(
-                holders.keySet().stream()
+                needed.stream()
                     .filter(one -> left(holders.get(one)).isEmpty())
                     .map(Part::name)
                     .collect(Collectors.toSet()));
         awaitFreed(inUse.among(names));
-      } else if (holders.keySet().stream().allMatch(one -> one.state() == PartState.ACTIVE)) {
+      } else if (needed.stream().allMatch(one -> one.state() == PartState.ACTIVE)) {
         freeReserved = free;
         return holders;
       } else {
@@ -199,12 +236,14 @@ final class TableCommit implements AutoCloseable {
         .toList();
   }
 
+  private static boolean isSamePart(Part holder, List<Part> sources) {
+    return Mutations.through(holder.name(), 0).equals(Mutations.through(sources.get(0).name(), 0));
+  }
+
   /** A merge that has run since the snapshot is repeated on the changed rows. */
   private Optional<Part> successor(Part holder, List<Part> sources) throws IOException {
     List<Part> left = left(sources);
-    if (left.isEmpty()
-        || Mutations.through(holder.name(), 0)
-            .equals(Mutations.through(sources.get(0).name(), 0))) {
+    if (left.isEmpty() || isSamePart(holder, sources)) {
       return left.stream().findFirst();
     }
     if (writes.snapshot.entryVersion() != table.entryVersion()) {
@@ -249,16 +288,19 @@ final class TableCommit implements AutoCloseable {
     Cancellation.current().check();
     writes.requireSameDefinition();
     table.refuseIfClosedByRestore(ErrorCode.TABLE_IS_READ_ONLY, "commit to");
-    List<Part> patches = Patches.among(table.partSet().active());
     for (Part holder : replaced) {
-      if (holder.state() != PartState.ACTIVE
-          || awaitsMutation(holder.name())
-          || !Patches.of(holder.name(), patches, Long.MAX_VALUE).stream()
-              .allMatch(writes.snapshot::hasRowsOf)) {
-        throw writes.conflict(
-            "another statement may have changed rows of part "
-                + holder.name()
-                + " after the transaction began");
+      if (holder.state() != PartState.ACTIVE || awaitsMutation(holder.name())) {
+        throw writes.changedPart(holder);
+      }
+    }
+    for (Part old : writes.patches.isEmpty() ? List.<Part>of() : writes.original()) {
+      if (writes.patches.hasRowsOf(old)) {
+        Part holder = writes.holder(old);
+        if (!writes.snapshot.hasIdsOf(holder)
+            || awaitsMutation(holder.name())
+            || patchVersion <= table.highestVersion()) {
+          throw writes.changedPart(holder);
+        }
       }
     }
   }

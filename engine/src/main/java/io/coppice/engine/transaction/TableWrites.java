@@ -6,7 +6,7 @@ import io.coppice.engine.mergetree.MergeTreeStorage;
 import io.coppice.engine.store.Mutations;
 import io.coppice.engine.store.PartitionIds;
 import io.coppice.engine.store.Patches;
-import io.coppice.engine.table.ChangedRows;
+import io.coppice.engine.table.CombinedRows;
 import io.coppice.engine.table.HeldTable;
 import io.coppice.engine.table.MutationLookups;
 import io.coppice.engine.table.PartitionCommands;
@@ -17,39 +17,34 @@ import io.coppice.engine.table.TableMutations;
 import io.coppice.engine.table.TableState;
 import io.coppice.engine.table.UniqueKey;
 import io.coppice.engine.version.VersionStore;
-import io.coppice.expression.compile.Effects;
-import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.PartitionId;
-import io.coppice.parts.expression.Aliases;
 import io.coppice.parts.expression.StoredObjects;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.BatchStream;
 import io.coppice.parts.scan.LoadedPart;
-import io.coppice.parts.scan.Scan;
+import io.coppice.parts.set.ChangedCells;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSet;
+import io.coppice.parts.table.TableDefinition;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Function;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import org.apache.arrow.vector.BaseVariableWidthVector;
-import org.apache.arrow.vector.VectorSchemaRoot;
 
 /**
- * One table as a transaction has changed it: the parts of its snapshot, their private successors,
- * and added rows. Confined to one thread at a time.
+ * One table as a transaction has changed it: the parts of its snapshot, their private patches or
+ * successors, and added rows. Confined to one thread at a time.
  */
 final class TableWrites {
   final MergeTreeStorage storage;
@@ -62,10 +57,20 @@ final class TableWrites {
   /** The successors of the snapshot's parts that have changed; empty where no row is left. */
   final Map<Part, Optional<Part>> changed = new LinkedHashMap<>();
 
+  /** Its patches of the snapshot's parts that have no successors. */
+  final PrivatePatches patches;
+
+  /** The changed rows of the snapshot, as far as {@link #knowsChangedRows} says. */
+  final ChangedCells cells = new ChangedCells();
+
+  final TableState.Present schema;
+
+  /** The parts of the snapshot whose changed rows are not known, or have left their offsets. */
+  private final Set<Part> changedAsWhole = new HashSet<>();
+
   private boolean changedOwn;
   private final HeldTable held;
-  private final TableState.Present schema;
-  private final List<Part> patches;
+  private final List<Part> earlierPatches;
 
   TableWrites(MergeTreeStorage storage, VersionStore.Version version) {
     this.storage = storage;
@@ -73,8 +78,9 @@ final class TableWrites {
     this.snapshot = table.publisher().contentsIn(version);
     this.held = table.publisher().hold(version, false).orElseThrow();
     this.schema = held.schema();
-    this.patches = Patches.among(held.storedParts());
+    this.earlierPatches = Patches.among(held.storedParts());
     this.files = new PrivateParts(storage, schema);
+    this.patches = new PrivatePatches(table, schema.definition(), files);
     this.added = new AddedRows(storage, schema, files);
     this.ids = new AddedIds(this);
   }
@@ -92,21 +98,45 @@ final class TableWrites {
     }
   }
 
+  TableDefinition definition() {
+    return schema.definition();
+  }
+
   /**
    * The active part that has the rows of a part of the snapshot. Throws if another writer has
-   * changed them.
+   * dropped or changed them, unless it is known which rows that were.
    */
-  Part unchangedHolder(Part old) {
-    PartSet parts = table.partSet();
-    return parts
+  Part holder(Part old) {
+    return table
+        .partSet()
         .covering(old.name())
-        .filter(snapshot::hasRowsOf)
-        .orElseThrow(
-            () ->
-                conflict(
-                    "another statement has changed rows of part "
-                        + old.name()
-                        + " after the transaction began"));
+        .filter(
+            holder ->
+                snapshot.hasRowsOf(holder)
+                    ? changed.containsKey(old)
+                        || CombinedRows.areComparedBy(definition())
+                        || !isDropped(old, holder)
+                    : knowsChangedRows(old)
+                        && snapshot.knowsChangesOf(holder)
+                        && !isDropped(old, holder))
+        .orElseThrow(() -> changedPart(old));
+  }
+
+  /** A merge may span a part that has left. */
+  private boolean isDropped(Part old, Part holder) {
+    return !holder.equals(old) && snapshot.removals().droppedParts().test(old.name());
+  }
+
+  EngineException changedPart(Part part) {
+    return conflict(
+        "another statement has changed rows of part "
+            + part.name()
+            + " after the transaction began");
+  }
+
+  /** Whether {@link #cells} has all changed rows of a part of the snapshot. */
+  boolean knowsChangedRows(Part old) {
+    return !changedAsWhole.contains(old);
   }
 
   /** Whether the table has got the part of an insert after the snapshot. */
@@ -167,7 +197,7 @@ final class TableWrites {
   /** Counts the rows that no lightweight DELETE hides, in parts that the caller holds. */
   long visibleRows(List<Part> parts) throws IOException {
     List<Part> all = new ArrayList<>(parts);
-    all.addAll(patches);
+    all.addAll(earlierPatches);
     long count = 0;
     try (HeldTable some = held.with(all, () -> {});
         BatchStream rows =
@@ -182,17 +212,32 @@ final class TableWrites {
 
   /** A part with its patches. */
   LoadedPart read(Part part) {
-    return schema.seen(part, Patches.of(part.name(), patches, Long.MAX_VALUE));
+    return schema.seen(part, patchesOf(part));
+  }
+
+  private List<Part> patchesOf(Part part) {
+    List<Part> all = new ArrayList<>(Patches.of(part.name(), earlierPatches, Long.MAX_VALUE));
+    if (patches.hasRowsOf(part)) {
+      all.addAll(Patches.of(part.name(), patches.all(), Long.MAX_VALUE));
+    }
+    return all;
   }
 
   Map<String, Literal> settings() {
     return RowIds.of(table).applyTo(schema.entry().create().settings());
   }
 
+  /** The settings for some commands on a part of the snapshot, or on its successor. */
+  private Map<String, Literal> settings(Part part, List<Alter.Command> commands) {
+    return RowIds.of(table, part.loaded().orElseThrow(), commands)
+        .applyTo(schema.entry().create().settings());
+  }
+
   /** The rows that a statement sees which begins now. The caller closes them. */
   HeldTable hold() throws IOException {
     List<Part> all = new ArrayList<>(added.parts());
     held.storedParts().forEach(old -> successor(old).ifPresent(all::add));
+    all.addAll(patches.all());
     all.sort(Comparator.comparing(Part::name));
     return held.with(all, files.read());
   }
@@ -201,12 +246,24 @@ final class TableWrites {
     Optional<Part> of(Part part, Map<String, Literal> settings) throws IOException;
   }
 
-  private void rewrite(Predicate<PartName> chosen, Rewrite rewrite) throws IOException {
+  /**
+   * @param known whether {@link #cells} has the rows that change
+   */
+  private void rewrite(
+      Predicate<PartName> chosen, List<Alter.Command> commands, boolean known, Rewrite rewrite)
+      throws IOException {
     for (Part old : original()) {
       Optional<Part> part = successor(old).filter(one -> chosen.test(one.name()));
       if (part.isPresent()) {
-        unchangedHolder(old); // the commit would find it too, after all the work
-        Optional<Part> next = rewrite.of(part.get(), settings());
+        if (!known) {
+          changedAsWhole.add(old);
+        }
+        holder(old); // the commit would find it too, after all the work
+        Optional<Part> next = rewrite.of(part.get(), settings(part.get(), commands));
+        if (next.isPresent() && rows(next.get()) != rows(old)) {
+          changedAsWhole.add(old);
+        }
+        patches.supersede(old);
         changed.put(old, next);
         ids.noteChanged(old.name(), next.isEmpty());
         files.discard(part.get());
@@ -225,7 +282,12 @@ final class TableWrites {
 
   /** Whether it has changed rows, be they of the snapshot or added. */
   boolean hasChangedRows() {
-    return changedOwn || !changed.isEmpty();
+    return changedOwn || changesSnapshot();
+  }
+
+  /** Whether it has changed rows that others see. */
+  boolean changesSnapshot() {
+    return !changed.isEmpty() || !patches.isEmpty();
   }
 
   /** Whether the commit may take parts or ids from the table. */
@@ -235,7 +297,7 @@ final class TableWrites {
 
   void drop(PartitionId partition) throws IOException {
     Predicate<PartName> meant = meant(partition);
-    rewrite(meant, (part, settings) -> Optional.empty());
+    rewrite(meant, List.of(), false, (part, settings) -> Optional.empty());
     ids.noteDropped(meant);
   }
 
@@ -269,84 +331,112 @@ final class TableWrites {
   }
 
   /** Runs a DELETE or UPDATE, and returns how many rows its condition has found. */
-  long mutate(Alter.Command given, boolean deletes, StoredObjects objects) throws IOException {
+  long mutate(Alter.Command given, boolean deletes, RowPlaces places, StoredObjects objects)
+      throws IOException {
     storage.checkRows(schema.definition(), List.of(given));
-    List<Alter.Command> commands =
+    Alter.Command command =
         new MutationLookups(table, () -> objects)
-            .bound("", part -> true, (key, digest) -> digest, List.of(given));
+            .bound("", part -> true, (key, digest) -> digest, List.of(given))
+            .get(0);
     if (deletes) {
       ids.noteDelete();
     }
-    Expression condition = ChangedRows.where(commands.get(0));
     Predicate<PartName> meant =
         TableMutations.partition(given).map(this::meant).orElse(any -> true);
     requireMutated(meant);
-    Surroundings surroundings = files.surroundings().among(objects);
-    Map<String, Long> found = count(meant, condition, surroundings);
-    boolean random = Effects.variesByEvaluation(Aliases.expand(schema.definition(), condition));
+    RowChange change = new RowChange(this, command, deletes, files.surroundings().among(objects));
+    return change.run(meant, places);
+  }
+
+  /** The parts of the snapshot that patches can name: those without a successor. */
+  List<Part> unchanged(Predicate<PartName> meant) {
+    return original().stream()
+        .filter(old -> !changed.containsKey(old) && meant.test(old.name()))
+        .toList();
+  }
+
+  /** Whether it has successors or added rows. */
+  boolean hasOwnParts() throws IOException {
+    return changed.values().stream().anyMatch(Optional::isPresent) || !added.parts().isEmpty();
+  }
+
+  int patchCount() {
+    return earlierPatches.size() + patches.all().size();
+  }
+
+  /** Adds the patches of a statement. */
+  void addPatches(List<Part> written, List<Part> named, ChangedCells matched) throws IOException {
+    cells.addAll(matched);
+    patches.add(written, named);
+    named.forEach(old -> ids.noteChanged(old.name(), false));
+  }
+
+  /**
+   * Runs a command on some parts, each into a new one.
+   *
+   * @param matched the rows that it changes, if those are known
+   * @param emptied tells the parts of which it leaves no row
+   */
+  void rewrite(
+      Predicate<PartName> chosen,
+      Alter.Command command,
+      Optional<ChangedCells> matched,
+      Predicate<Part> emptied,
+      boolean matches,
+      Surroundings surroundings)
+      throws IOException {
+    if (matched.isPresent()) {
+      for (Part old : original()) { // added rows have ids of their own
+        if (successor(old).filter(one -> chosen.test(one.name())).isPresent()) {
+          cells.addAll(matched.get().within(old.name()));
+        }
+      }
+    }
     rewrite(
-        random
-            ? meant.and(name -> !added.isCancelled(name))
-            : name -> found.containsKey(name.text()),
+        chosen,
+        List.of(command),
+        matched.isPresent(),
         (part, settings) -> {
-          if (deletes && !random && found.get(part.name().text()) == rows(part)) {
+          if (emptied.test(part)) {
             return Optional.empty();
           }
           Part whole = asRead(part, surroundings);
-          Part result = files.mutate(whole, read(whole), commands, !random, settings, surroundings);
+          Part result =
+              files.mutate(whole, read(whole), List.of(command), matches, settings, surroundings);
           files.discard(whole);
           return Optional.of(result);
         });
-    return found.values().stream().mapToLong(Long::longValue).sum();
   }
 
-  /** The rows that pass a condition, by the names of their parts. */
-  private Map<String, Long> count(
-      Predicate<PartName> meant, Expression condition, Surroundings surroundings)
-      throws IOException {
-    Map<String, Long> counts = new HashMap<>();
-    try (HeldTable now = hold()) {
-      if (schema.definition().columns().stream()
-          .noneMatch(column -> column.name().equals("_part"))) {
-        count(
-            now.scan(meant).in(surroundings).columns("_part"),
-            condition,
-            TableWrites::partOf,
-            counts);
-      } else { // the table's own column hides the virtual one
-        for (PartName part : now.storedParts().stream().map(Part::name).filter(meant).toList()) {
-          count(
-              now.scan(part::equals).in(surroundings).columns(),
-              condition,
-              any -> part.text(),
-              counts);
-        }
-      }
-    }
-    return counts;
-  }
-
-  private void count(
-      Scan scan,
-      Expression condition,
-      Function<VectorSchemaRoot, String> part,
-      Map<String, Long> counts)
-      throws IOException {
-    try (BatchStream rows =
-        scan.usingColumnCache(false).where(condition).asWritten(true).open(table.allocator())) {
-      while (rows.next()) {
-        Cancellation.current().check();
-        VectorSchemaRoot batch = rows.batch(); // all of one part
-        if (batch.getRowCount() > 0) {
-          counts.merge(part.apply(batch), (long) batch.getRowCount(), Long::sum);
-        }
-      }
+  /**
+   * Gives a part of the snapshot a successor in the place of its private patches, if it has any.
+   */
+  void writePatches(Part old) throws IOException {
+    if (patches.hasRowsOf(old)) {
+      changed.put(old, Optional.of(asRead(old, files.surroundings())));
+      patches.supersede(old);
     }
   }
 
-  private static String partOf(VectorSchemaRoot batch) {
-    return new String(
-        ((BaseVariableWidthVector) batch.getVector(0)).get(0), StandardCharsets.UTF_8);
+  /** Gives a part of the snapshot private patches in the place of its successor. */
+  void turnIntoPatches(Part old) throws IOException {
+    Optional<Part> next = changed.remove(old);
+    patches.add(CellCopy.patches(this, cells, next.map(this::read), old), List.of(old));
+    next.ifPresent(files::discard);
+  }
+
+  /** Gives the successor of a part of the snapshot some cells of a later version of that part. */
+  void takeOver(Part old, ChangedCells theirs, LoadedPart later) throws IOException {
+    Part next = changed.get(old).orElseThrow();
+    List<Part> copied = CellCopy.patches(this, theirs, Optional.of(later), next);
+    if (!copied.isEmpty()) {
+      LoadedPart read = schema.seen(next, copied);
+      Map<String, Literal> settings = settings(next, List.of());
+      Part result = files.mutate(next, read, List.of(), false, settings, files.surroundings());
+      changed.put(old, Optional.of(result));
+      copied.forEach(files::discard);
+      files.discard(next);
+    }
   }
 
   /**
@@ -375,14 +465,19 @@ final class TableWrites {
 
   /** The part itself, or a private one into which its patches are written. */
   private Part asRead(Part part, Surroundings surroundings) throws IOException {
+    requireAltered(part);
+    return patchesOf(part).isEmpty()
+        ? part
+        : files.mutate(part, read(part), List.of(), false, settings(part, List.of()), surroundings);
+  }
+
+  /** Throws if a part lacks an earlier ALTER. The next attempt finds it finished. */
+  void requireAltered(Part part) throws IOException {
     if (!schema.changes(part).isEmpty()) {
       storage.mutating().finishChanges();
       throw conflict(
           "part " + part.name() + " had yet to follow an ALTER when the transaction began");
     }
-    return Patches.of(part.name(), patches, Long.MAX_VALUE).isEmpty()
-        ? part
-        : files.mutate(part, read(part), List.of(), false, settings(), surroundings);
   }
 
   /** Runs REPLACE PARTITION. */
@@ -434,6 +529,7 @@ final class TableWrites {
   /** Deletes what is not committed. */
   void close() {
     try (held) {
+      patches.close();
       added.dropGathered();
       files.discardAll();
     }

@@ -20,6 +20,7 @@ import io.coppice.engine.snapshot.LaterAccess;
 import io.coppice.engine.snapshot.SnapshotSource;
 import io.coppice.engine.table.HeldTable;
 import io.coppice.engine.table.RowPlaces;
+import io.coppice.engine.table.StatementLock;
 import io.coppice.engine.version.VersionStore;
 import io.coppice.engine.view.ManagedStorage;
 import io.coppice.engine.view.MemoryStorage;
@@ -396,7 +397,8 @@ public final class WriteSet {
     long found = 0;
     writes.table.begin();
     try {
-      writes.check(new RowPlaces(writes.table, commands, settings));
+      RowPlaces places = new RowPlaces(writes.table, commands, settings);
+      writes.check(places);
       for (Alter.Command command : commands) {
         if (command instanceof Alter.DropPartition drop) {
           writes.drop(drop.partition());
@@ -415,6 +417,7 @@ public final class WriteSet {
                 writes.mutate(
                     session.pinned(command),
                     marksDeleted || command instanceof Alter.Delete,
+                    places,
                     objects.asOf(catalog, one -> objects.lookups().rows(one, before)));
           }
         }
@@ -444,7 +447,14 @@ public final class WriteSet {
     requireKnownRetry();
     List<TableCommit> commits = new ArrayList<>();
     List<PlainCommit> prepared = new ArrayList<>();
+    List<StatementLock.Held> turns = new ArrayList<>();
     try {
+      // All turns come first, because their holders wait for the parts that a commit reserves.
+      for (TableWrites writes : tables.values()) {
+        if (writes.changesSnapshot()) {
+          turns.add(writes.storage.pauseUpdates());
+        }
+      }
       for (TableWrites writes : tables.values()) {
         TableCommit commit = new TableCommit(writes);
         commits.add(commit);
@@ -460,7 +470,13 @@ public final class WriteSet {
                 tables.values().forEach(writes -> writes.ids.requireRepeatedRows());
               });
     } finally {
-      Closing.all(commits);
+      try {
+        Closing.all(commits);
+      } finally {
+        for (int i = 0; i < turns.size(); i++) { // no iterator, because that needs memory
+          turns.get(i).close();
+        }
+      }
     }
   }
 
