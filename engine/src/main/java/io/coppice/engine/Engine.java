@@ -887,6 +887,7 @@ public final class Engine implements AutoCloseable {
     resources.asyncInserts().close();
     resources.distribution().beginClose();
     housekeeping.finishCommits();
+    housekeeping.settleTables();
     resources.pendingTransactions().stop();
     Optional<List<ManagedStorage>> retired = registry.close();
     if (retired.isPresent()) {

@@ -1,13 +1,16 @@
 package io.coppice.engine.backup;
 
+import io.coppice.backup.io.Scratch;
 import io.coppice.backup.run.BackupSource;
 import io.coppice.backup.run.PendingMutation;
 import io.coppice.base.disk.Disk;
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.alter.RowRules;
 import io.coppice.engine.catalog.TableEntry;
 import io.coppice.engine.mergetree.AbstractMergeTreeStorage;
+import io.coppice.engine.mergetree.MergeTreeStorage;
 import io.coppice.engine.replicated.ReplicatedStorage;
 import io.coppice.engine.runtime.Cleanup;
 import io.coppice.engine.store.Mutations;
@@ -20,6 +23,9 @@ import io.coppice.language.parse.StoredSets;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.TableName;
 import io.coppice.merge.mutate.MutationChain;
+import io.coppice.merge.run.MergeOptions;
+import io.coppice.merge.run.MergeTask;
+import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSnapshot;
@@ -40,6 +46,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -57,6 +64,7 @@ final class TableSnapshot implements Closeable {
   private final Map<Long, Mutations.Mutation> ofPlainTable = new HashMap<>();
   private final Map<String, MutationEntry> ofReplica = new TreeMap<>();
   private final List<String> copies = new ArrayList<>();
+  private final List<Scratch> scratches = new ArrayList<>();
 
   /**
    * Takes the snapshot. The caller holds the {@code CatalogLock}.
@@ -197,11 +205,45 @@ final class TableSnapshot implements Closeable {
     return table.isOpen() && table.entryVersion() == entryVersion;
   }
 
-  /** Whether a lightweight UPDATE has not been written into all the parts. */
+  /** Whether a part lacks a patch that its copy would lack too. */
   boolean patched() {
     List<Part> patches = Patches.among(held.parts());
     return parts.stream()
-        .anyMatch(part -> !Patches.of(part.name(), patches, Long.MAX_VALUE).isEmpty());
+        .anyMatch(
+            part ->
+                !Patches.of(part.name(), patches, Long.MAX_VALUE).isEmpty() && !mergesCopy(part));
+  }
+
+  /** A read-only engine cannot write patches into their parts first. */
+  private boolean mergesCopy(Part part) {
+    return table.readOnly()
+        && storage instanceof MergeTreeStorage
+        && table.mutations().pending(part.name()).isEmpty();
+  }
+
+  /** Merges a part with its patches, outside the data directory. */
+  private Disk merged(Part part, List<Part> patches) throws IOException {
+    Scratch scratch = Scratch.temporary(UUID.randomUUID());
+    scratches.add(scratch);
+    Disk place = scratch.disk().within(scratch.newPath());
+    place.createDirectories("");
+    try (MergeTask task =
+        MergeTask.of(
+            List.of(present.seen(part, patches)),
+            part.name().text(),
+            present.definition(),
+            storage
+                .merges()
+                .options(present.entry().create().settings())
+                .withTtl(MergeOptions.Ttl.LEFT),
+            place,
+            Surroundings.on(table.resources().config().time()),
+            table.allocator())) {
+      while (task.advance()) {
+        Cancellation.current().check();
+      }
+      return place.within(task.take());
+    }
   }
 
   /** The parts as the definition has them. Those that an ALTER has not reached are rewritten. */
@@ -212,8 +254,14 @@ final class TableSnapshot implements Closeable {
       }
     }
     Map<PartName, Disk> files = new LinkedHashMap<>();
+    List<Part> allPatches = Patches.among(held.parts());
     for (Part part : parts) {
       refuseOvertaken(part);
+      List<Part> patches = Patches.of(part.name(), allPatches, Long.MAX_VALUE);
+      if (mergesCopy(part) && patches.stream().anyMatch(patch -> Patches.isNeeded(patch, part))) {
+        files.put(part.name(), merged(part, patches));
+        continue;
+      }
       List<Alter.Command> all = present.changes(part);
       List<Alter.Command> changes =
           MutationChain.ofColumns(
@@ -327,6 +375,7 @@ final class TableSnapshot implements Closeable {
   @Override
   public void close() throws IOException {
     try (held) {
+      scratches.forEach(scratch -> Cleanup.run("delete the copy of a part", scratch::close));
       for (String directory : copies) {
         Cleanup.run("delete " + directory, () -> table.directory().deleteRecursively(directory));
       }

@@ -85,6 +85,13 @@ public record Housekeeping(
     Cleanup.run("write the parts of the redo log", resources.redo()::checkpoint);
   }
 
+  /** Runs before the engine closes. What fails is left to the next start. */
+  public void settleTables() {
+    if (!resources.config().readOnly() && resources.keepLock()) {
+      registry.open().forEach(table -> Cleanup.run("settle " + table.name().text(), table::settle));
+    }
+  }
+
   /** Repeats the steps of commits at which the disk kept failing. */
   public void finishCommits() {
     registry.jointCommits().records().deleteAbandoned();

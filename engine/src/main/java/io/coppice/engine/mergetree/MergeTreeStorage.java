@@ -36,6 +36,7 @@ import io.coppice.engine.table.DetachedHistory;
 import io.coppice.engine.table.PartFileRules;
 import io.coppice.engine.table.RestoreReceipts;
 import io.coppice.engine.table.RestoredParts;
+import io.coppice.engine.table.RowIds;
 import io.coppice.engine.table.RowPlaces;
 import io.coppice.engine.table.StatementLock;
 import io.coppice.engine.table.TableMutations;
@@ -78,6 +79,9 @@ import java.util.stream.Stream;
 @Internal
 public final class MergeTreeStorage extends AbstractMergeTreeStorage {
   private static final int PARTS_PER_UNSEEN_PART = 32;
+
+  /** A larger table keeps its patches when the engine closes, which would take too long. */
+  private static final long MAX_SETTLED_BYTES = 4L << 30;
 
   /** One part can be built while another waits for its syncs. */
   public static final int GROUP_WRITERS = 2;
@@ -663,6 +667,34 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
   public void start() {
     if (!table.readOnly()) {
       lookForWork();
+    }
+  }
+
+  /**
+   * A program that reads the files of parts knows no patches, unless the table has asked for them.
+   */
+  @Override
+  public void settle() throws IOException {
+    if (!table.tryBegin()) {
+      return;
+    }
+    try {
+      boolean patched =
+          table.partSet().hasPatches()
+              && !RowIds.areAsked(table)
+              && !mutating.hasUnfinished()
+              && table.partSet().totals().sizeBytes() <= MAX_SETTLED_BYTES;
+      if (patched) {
+        try (StatementLock.Held paused = pauseUpdates()) {
+          writePatches(true);
+        }
+        cleaner.removePatches();
+      }
+      if (patched || table.smallParts().isBusy()) {
+        cleaner.cleanOutdated();
+      }
+    } finally {
+      table.end();
     }
   }
 

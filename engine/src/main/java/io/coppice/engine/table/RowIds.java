@@ -44,7 +44,8 @@ public record RowIds(boolean stored, boolean keepsOffsets) {
         : of(table);
   }
 
-  private static boolean areAsked(TableState table) {
+  /** Whether the settings of a table ask for the ids. */
+  public static boolean areAsked(TableState table) {
     return MutationOptions.of(table.create().settings()).blockOffset();
   }
 

@@ -95,7 +95,7 @@ public final class SmallParts {
   }
 
   /** Whether commits come so fast that most parts are merged within a second. */
-  boolean isBusy() {
+  public boolean isBusy() {
     return Threshold.BUSY_COMMITS.isExceededBy(commits.perSecond());
   }
 

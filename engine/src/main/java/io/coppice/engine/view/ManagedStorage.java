@@ -131,6 +131,9 @@ public interface ManagedStorage extends Storage, WorkSource {
   /** Deletes files that are due. Called about once a second. */
   default void clean() {}
 
+  /** Leaves the files as other programs expect them. The engine closes next. */
+  default void settle() throws IOException {}
+
   /** Begins the work of {@link #shutdown} and does not wait, so that tables stop side by side. */
   default void beginShutdown() {}
 

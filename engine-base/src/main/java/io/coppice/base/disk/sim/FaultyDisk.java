@@ -184,7 +184,7 @@ public final class FaultyDisk implements Disk {
     return this;
   }
 
-  /** The sync of such files does nothing, as if the program had forgotten it. */
+  /** The sync of such new files and directories does nothing, as if the program had forgotten it. */
   public FaultyDisk skipSyncs(Predicate<String> paths) {
     unsynced = paths;
     return this;
@@ -387,7 +387,9 @@ public final class FaultyDisk implements Disk {
   @Override
   public void syncDirectory(String directory) throws IOException {
     long number = operation("sync directory " + directory, false);
-    disk.syncDirectory(directory);
+    if (!unsynced.test(directory)) {
+      disk.syncDirectory(directory);
+    }
     done(number);
   }
 
