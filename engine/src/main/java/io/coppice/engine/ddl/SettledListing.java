@@ -27,6 +27,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
 /**
@@ -115,7 +116,7 @@ final class SettledListing {
       UnfinishedChange change = UnfinishedChange.of(disk, disks.otherRoots());
       CommitRecords.HalfCommitted inserts = records.halfCommitted();
       readPending.run();
-      RedoRecords.Contents logged = RedoRecords.read(disk);
+      Supplier<RedoRecords.Contents> log = RedoRecords.copy(disk);
       Set<String> changed = readAgain(busy);
       if (changed.isEmpty() || last) {
         Set<String> others = paths();
@@ -125,6 +126,7 @@ final class SettledListing {
         busy.addAll(changed);
       }
       if (last || (changed.isEmpty() && inserts.unnamed().isEmpty())) {
+        RedoRecords.Contents logged = log.get();
         for (String path : logged.directories().keySet()) {
           beside(path).put(name(path), new Disk.Entry(name(path), true, 0));
         }

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 import java.util.zip.CRC32C;
 
 /**
@@ -115,14 +116,20 @@ public final class RedoRecords {
    * @throws EngineException CORRUPTED_DATA if a synced record is damaged; UNKNOWN_FORMAT_VERSION
    */
   public static Contents read(Disk disk) throws IOException {
+    return copy(disk).get();
+  }
+
+  /** The same in two steps, of which the first is short. */
+  public static Supplier<Contents> copy(Disk disk) throws IOException {
     for (int attempt = 1; ; attempt++) {
       Optional<Long> last = lastNumber(disk);
       if (last.isEmpty()) {
-        return Contents.none();
+        return Contents::none;
       }
       String path = path(last.get());
       try {
-        return parse(last.get(), disk.readAll(path, LIMIT_BYTES), disk.describe(path));
+        byte[] bytes = disk.readAll(path, LIMIT_BYTES);
+        return () -> parse(last.get(), bytes, disk.describe(path));
       } catch (NoSuchFileException replaced) {
         if (attempt == MAX_ATTEMPTS) {
           throw replaced;

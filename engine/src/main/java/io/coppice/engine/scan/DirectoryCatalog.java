@@ -31,6 +31,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.BiFunction;
+import java.util.function.Supplier;
 
 /**
  * The tables of a data directory that another process may be changing. A snapshot is what that
@@ -115,16 +116,19 @@ final class DirectoryCatalog extends ScanCatalog {
     TableEntry entry = entry(name);
     ScanSource.Described table = described(entry.create());
     TableDirectories listed = TableDirectories.list(root, entry);
-    TableDirectories found = listed.with(RedoRecords.read(disk));
-    Disk directory = found.joined();
-    Optional<List<String>> shown =
+    Supplier<RedoRecords.Contents> log = RedoRecords.copy(disk);
+    Optional<List<String>> ofReplica =
         replicated(table.create())
             ? StoredTransactions.shown(
-                disk, entry.uuid(), Watermark.replicaOf(directory), found.allNames())
-            : Optional.of(found.allNames());
+                disk, entry.uuid(), Watermark.replicaOf(listed.joined()), listed.allNames())
+            : Optional.empty();
     if (Catalog.changing(disk) || !listed.equals(TableDirectories.list(root, entry))) {
       return Optional.empty();
     }
+    TableDirectories found = listed.with(log.get());
+    Disk directory = found.joined();
+    Optional<List<String>> shown =
+        replicated(table.create()) ? ofReplica : Optional.of(found.allNames());
     try {
       BiFunction<PartName, LoadedPart, List<Alter.Command>> changes = changes(table, directory);
       if (Catalog.changing(disk) || !entry.equals(entry(name))) {
