@@ -18,7 +18,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** Figures of processes over time, as a table and as a picture. Needs Linux. For one thread. */
-final class Gauges {
+public final class Gauges {
   private static final List<String> COLOURS =
       List.of("#0072b2", "#d55e00", "#009e73", "#cc79a7", "#e69f00");
   private static final Pattern CLASSES = Pattern.compile("(?m)^Total = \\d+ +(\\d+)");
@@ -30,7 +30,7 @@ final class Gauges {
 
   private record Point(double minute, double value) {}
 
-  void note(String figure, String process, double minute, double value) {
+  public void note(String figure, String process, double minute, double value) {
     lastMinute = minute;
     if (!Double.isNaN(value)) {
       series
@@ -73,7 +73,7 @@ final class Gauges {
   }
 
   /** Prints the mean of each quarter of the time. */
-  void print(PrintStream out) {
+  public void print(PrintStream out) {
     out.println(
         "| figure | process | first quarter | second | third | last |\n" + "|---".repeat(6) + "|");
     series.forEach(
@@ -96,7 +96,7 @@ final class Gauges {
   }
 
   /** An SVG picture with one panel for each figure. */
-  String picture() {
+  public String picture() {
     StringBuilder svg = new StringBuilder();
     int top = 0;
     for (Map.Entry<String, Map<String, List<Point>>> figure : series.entrySet()) {
