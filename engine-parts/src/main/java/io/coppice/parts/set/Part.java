@@ -128,7 +128,9 @@ public final class Part {
     LoadedPart files = loaded.orElseThrow();
     Part first = sources.get(0);
     boolean keepsIds =
-        (files.holds(VirtualColumns.BLOCK_NUMBER) && files.holds(VirtualColumns.BLOCK_OFFSET))
+        files.rowCount() == 0
+            || (files.holds(VirtualColumns.BLOCK_NUMBER)
+                && files.holds(VirtualColumns.BLOCK_OFFSET))
             || (first.name.level() == name.level()
                 && first.loaded.orElseThrow().rowCount() == files.rowCount());
     rewritten = change < 0 && cells == null ? number : 0;

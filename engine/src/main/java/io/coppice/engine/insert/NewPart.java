@@ -18,8 +18,8 @@ public record NewPart(
     REPLACES,
     /** It covers an active part, and has no rows. */
     DROPS,
-    /** It is a patch, or replaces a part. Its commit knows the cells that it changes. */
-    UPDATES
+    /** It has new values for rows of other parts. */
+    PATCHES
   }
 
   /** The directory of an insert's part is this and the part's name. */

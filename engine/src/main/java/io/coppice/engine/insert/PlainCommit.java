@@ -18,6 +18,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.locks.Lock;
 
 /**
@@ -36,6 +37,7 @@ public final class PlainCommit implements AutoCloseable {
   private final Optional<JointPublications.Publication> publication;
   private Optional<CommitIds> ids = Optional.empty();
   private Optional<PositionChange> position = Optional.empty();
+  private Set<NewPart> changing = Set.of();
   private Optional<ChangedCells> cells = Optional.empty();
 
   /** Where each numbered part lies until it is placed. */
@@ -85,8 +87,9 @@ public final class PlainCommit implements AutoCloseable {
     return this;
   }
 
-  /** Says which cells the parts change that update rows. */
-  public PlainCommit changing(ChangedCells changed) {
+  /** Says that some of its parts change no other cells than these. */
+  public PlainCommit changing(Set<NewPart> some, ChangedCells changed) {
+    changing = some;
     cells = Optional.of(changed);
     return this;
   }
@@ -167,7 +170,8 @@ public final class PlainCommit implements AutoCloseable {
       staged.add(part);
       if (parts.get(i).effect() == NewPart.Effect.DROPS) {
         part.noteDrop();
-      } else if (parts.get(i).effect() == NewPart.Effect.UPDATES) {
+      }
+      if (changing.contains(parts.get(i))) {
         part.noteChanges(cells.orElseThrow());
       }
       renames.put(parts.get(i).directory(), names.get(i).text());

@@ -20,6 +20,7 @@ import io.coppice.parts.table.MergingKind;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -46,6 +47,9 @@ final class TableCommit implements AutoCloseable {
 
   /** Those of the replaced parts whose remaining rows cancel each other. */
   private final List<Part> cancelled = new ArrayList<>();
+
+  /** The new parts that differ from the old ones only in the transaction's cells. */
+  private final Set<NewPart> ofCells = new HashSet<>();
 
   private final RunningInserts.Entry counted;
   private Runnable freeReserved = () -> {};
@@ -95,7 +99,7 @@ final class TableCommit implements AutoCloseable {
     if (writes.mayDrop()) {
       writes.storage.localInserts().forgetWith(commit, part -> !writes.ids.counts(part));
     }
-    return commit.changing(writes.cells);
+    return commit.changing(ofCells, writes.cells);
   }
 
   /** Adds the successors and the patches. */
@@ -105,6 +109,9 @@ final class TableCommit implements AutoCloseable {
       if (conflicts.fit(holder.getKey(), holder.getValue())) {
         replaced.add(holder.getKey());
         parts.add(replacement(holder.getKey(), holder.getValue()));
+        if (changesOnlyCells(holder.getKey(), holder.getValue())) {
+          ofCells.add(parts.get(parts.size() - 1));
+        }
       }
     }
     for (Part patch : writes.patches.finish()) {
@@ -117,8 +124,16 @@ final class TableCommit implements AutoCloseable {
                 long block = table.nextBlock();
                 return new PartName(name.partition(), block, block, 0, name.dataVersion());
               },
-              NewPart.Effect.UPDATES));
+              NewPart.Effect.PATCHES));
+      ofCells.add(parts.get(parts.size() - 1));
     }
+  }
+
+  /** A repeated merge may fold other rows, and has the former ids only if both store them. */
+  private boolean changesOnlyCells(Part holder, List<Part> sources) {
+    return sources.stream().allMatch(writes::knowsChangedRows)
+        && (isSamePart(holder, sources)
+            || (writes.snapshot.hasIdsOf(holder) && !mergesChangeRows()));
   }
 
   private PartName numbered(PartName written) {
@@ -148,9 +163,7 @@ final class TableCommit implements AutoCloseable {
           writes.files.forCommit(next.get()),
           holder.name(),
           name -> Mutations.through(name, table.nextBlock()),
-          isSamePart(holder, sources) && writes.knowsChangedRows(sources.get(0))
-              ? NewPart.Effect.UPDATES
-              : NewPart.Effect.REPLACES);
+          NewPart.Effect.REPLACES);
     }
     String directory = table.temporary();
     empty.add(directory);
