@@ -380,6 +380,9 @@ public enum Threshold {
   /** DEDUPLICATE remembers so many rows even if no equal one can come. */
   MERGE_IDLE_ROWS(1 << 16, 0, 8),
 
+  /** Runs of so many rows on average are copied one by one, instead of picking their rows. */
+  MERGE_COPIED_RUN_ROWS(128, 2, 8),
+
   /** FINAL divides more rows into ranges of the key. */
   FINAL_RANGE_ROWS(1 << 18, 8, 256),
 
@@ -388,6 +391,9 @@ public enum Threshold {
 
   /** A stretch of so many rows that overlap no others is read without a merge. */
   FINAL_LONE_ROWS(1 << 15, 1, 64),
+
+  /** In a part with so many times the rows of the others, FINAL searches for their keys. */
+  FINAL_LARGE_PART_TIMES(4, 0, 1),
 
   /** FINAL looks for repeated keys in so many rows at once. */
   FINAL_CHECKED_ROWS(1 << 17, 8, 64),

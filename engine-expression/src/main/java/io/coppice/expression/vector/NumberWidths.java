@@ -34,6 +34,11 @@ final class NumberWidths {
       System.arraycopy(from.array(), start, to.array(), at, count);
       return;
     }
+    if (to.layout < INT64 && from.layout < INT64 && from.widthBytes() == to.widthBytes()) {
+      System.arraycopy(from.array(), start, to.array(), at, count);
+      shift(to, at, at + count, (int) (from.base - to.base));
+      return;
+    }
     boolean floats = NumberBuffer.floats(to.layout);
     long[] longs = floats ? null : new long[Math.min(count, CHUNK_ROWS)];
     double[] doubles = floats ? new double[Math.min(count, CHUNK_ROWS)] : null;
@@ -46,6 +51,35 @@ final class NumberWidths {
         read(from, start + first, longs, size);
         write(longs, to, at + first, size);
       }
+    }
+  }
+
+  /** The JIT adds in wide registers only at one index, so the numbers are changed in place. */
+  private static void shift(NumberBuffer numbers, int from, int to, int distance) {
+    if (numbers.bytes != null) {
+      shift(numbers.bytes, from, to, (byte) distance);
+    } else if (numbers.shorts != null) {
+      shift(numbers.shorts, from, to, (short) distance);
+    } else {
+      shift(numbers.ints, from, to, distance);
+    }
+  }
+
+  private static void shift(byte[] numbers, int from, int to, byte distance) {
+    for (int i = from; i < to; i++) {
+      numbers[i] += distance;
+    }
+  }
+
+  private static void shift(short[] numbers, int from, int to, short distance) {
+    for (int i = from; i < to; i++) {
+      numbers[i] += distance;
+    }
+  }
+
+  private static void shift(int[] numbers, int from, int to, int distance) {
+    for (int i = from; i < to; i++) {
+      numbers[i] += distance;
     }
   }
 

@@ -9,6 +9,8 @@ import java.util.List;
  * each row. Whoever keeps it holds it; its memory goes with the last hold. Confined to one thread.
  */
 final class Chunk {
+  private static final List<KeyLongs> NO_LONGS = List.of(new KeyLongs(new long[0], false));
+
   private final List<ChunkColumn> columns;
   private final List<ChunkColumn> key;
   private final long[][] longs;
@@ -55,6 +57,11 @@ final class Chunk {
     this.rows = rows;
     this.end = rows;
     this.shared = shared;
+  }
+
+  /** A chunk without longs, whose keys are compared only by their values. */
+  Chunk(List<ChunkColumn> columns, List<ChunkColumn> key, int rows, Runnable closing) {
+    this(columns, key, new KeyLongs[0], NO_LONGS, rows, List.of(), closing);
   }
 
   private Chunk(Chunk other) {

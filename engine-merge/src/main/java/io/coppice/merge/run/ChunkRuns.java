@@ -1,6 +1,7 @@
 package io.coppice.merge.run;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.check.Threshold;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnRanges;
@@ -85,6 +86,9 @@ final class ChunkRuns {
 
   /** A selection of the joined ranges, so that codes stay and rows are picked only on demand. */
   private BatchColumn selected(int column, BatchMemory memory) {
+    if (Threshold.MERGE_COPIED_RUN_ROWS.isReachedBy(runs.rows() / runs.size())) {
+      return joined(column, memory);
+    }
     if (inRanges == null || inRanges.count() != runs.rows()) {
       findRanges();
     }
@@ -94,6 +98,15 @@ final class ChunkRuns {
     }
     BatchColumn joined = ranges.open(chunks[0].column(column).type, memory);
     return runs.size() == chunkCount ? joined : joined.pick(inRanges, memory);
+  }
+
+  private BatchColumn joined(int column, BatchMemory memory) {
+    ColumnRanges ranges = new ColumnRanges();
+    for (int run = 0; run < runs.size(); run++) {
+      ChunkColumn.OfHeap of = (ChunkColumn.OfHeap) chunk(run).column(column);
+      ranges.add(of.held, start(run), start(run) + count(run));
+    }
+    return ranges.open(chunks[0].column(column).type, memory);
   }
 
   private void findRanges() {

@@ -5,6 +5,7 @@ import io.coppice.merge.run.KeyRanges.Input;
 import io.coppice.merge.run.KeyRanges.Range;
 import io.coppice.merge.run.LoneGranules.Stretch;
 import io.coppice.parts.name.PartName;
+import io.coppice.parts.scan.FormerIntervals;
 import io.coppice.parts.scan.GranuleRange;
 import io.coppice.parts.scan.PartStreams;
 import java.io.IOException;
@@ -13,6 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Divides a {@link FinalRead} into reads that can run at the same time. One after another they give
@@ -30,8 +32,20 @@ public final class FinalRanges {
 
   private FinalRanges() {}
 
-  /** A range, and whether its rows need a merge. If not, it is of one part and has no bounds. */
-  public record Piece(Range range, boolean merged) {}
+  /**
+   * A range, and whether its rows need a merge. If not, it is of one part and has no bounds.
+   *
+   * @param largeParts for {@link FinalRead#around}
+   */
+  public record Piece(Range range, boolean merged, Set<String> largeParts) {
+    public Piece {
+      largeParts = Set.copyOf(largeParts);
+    }
+
+    public Piece(Range range, boolean merged) {
+      this(range, merged, Set.of());
+    }
+  }
 
   /**
    * The ranges of what would be read of some parts. A small read has none.
@@ -72,11 +86,17 @@ public final class FinalRanges {
               ? LoneGranules.of(group, keys, distinct.get())
               : List.of(new Stretch(group, false)));
     }
-    return pieces(stretches, keys);
+    // A key can be searched only in a part that is surely sorted by all of it.
+    boolean searches =
+        distinct.isPresent()
+            && FormerIntervals.sortedElements(keys.table()) == keys.table().sortingKey().size();
+    List<Piece> pieces = pieces(stretches, keys, searches);
+    return searches ? LargeParts.of(pieces, List.copyOf(groups.values()), distinct.get()) : pieces;
   }
 
   /** Large stretches are divided, and small ones of several partitions are put together. */
-  private static List<Piece> pieces(List<Stretch> stretches, KeyRanges keys) throws IOException {
+  private static List<Piece> pieces(List<Stretch> stretches, KeyRanges keys, boolean searches)
+      throws IOException {
     List<Piece> pieces = new ArrayList<>();
     List<Input> small = new ArrayList<>();
     long smallRows = 0;
@@ -90,13 +110,16 @@ public final class FinalRanges {
         addSmall(small, pieces);
         smallRows = 0;
       }
+      // The rows of a large part cost little, so opening the other parts again would cost more.
+      long leastRows =
+          searches && LargeParts.among(group).isPresent() ? Threshold.FINAL_RANGE_ROWS.size() : 0;
+      long rangeRows = Math.max(leastRows, rangeRows(group, totalRows));
       if (stretch.lone()) {
         addLone(group.get(0), pieces);
-      } else if (Threshold.FINAL_RANGE_ROWS.isExceededBy(rows)
-          || rows > 2 * rangeRows(group, totalRows)) {
+      } else if (Threshold.FINAL_RANGE_ROWS.isExceededBy(rows) || rows > 2 * rangeRows) {
         addSmall(small, pieces);
         smallRows = 0;
-        keys.divide(group, evened(rows, rangeRows(group, totalRows)))
+        keys.divide(group, evened(rows, rangeRows), searches)
             .forEach(range -> pieces.add(new Piece(range, true)));
       } else {
         small.addAll(group);

@@ -13,6 +13,7 @@ import io.coppice.language.type.DataType;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.Surroundings;
+import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.BatchStream;
 import io.coppice.parts.scan.PartStreams;
@@ -72,6 +73,7 @@ public final class FinalRead implements BatchStream {
   private final MergeOptions options;
   private final Surroundings surroundings;
   private final List<ColumnDefinition> columns;
+  private final ExpressionCompiler compiler;
   private final KeyOrder order;
 
   /** The numbers of parts that are merged with each other. */
@@ -80,7 +82,12 @@ public final class FinalRead implements BatchStream {
   private final int[] places;
   private final Schema schema;
   private Optional<KeyTrimmer> trimmer = Optional.empty();
-  private Optional<SortedMerge> merge = Optional.empty();
+  private Set<String> largeParts = Set.of();
+
+  /** Holds for the rows that stay as they are if they are alone. Empty if all do. */
+  private Optional<TypedExpression> keepsLoneRow = Optional.empty();
+
+  private Optional<MergedBlocks> merge = Optional.empty();
   private Optional<MergedBlock> block = Optional.empty();
   private final DictionaryResults results = new DictionaryResults();
   private VectorSchemaRoot batch;
@@ -103,8 +110,8 @@ public final class FinalRead implements BatchStream {
     this.columns = columns(table, wanted).stream().map(known::get).toList();
     Map<String, DataType> stored = new LinkedHashMap<>();
     table.storedColumns().forEach(c -> stored.put(c.name(), c.type()));
-    TableKeys keys =
-        new TableKeys(table, ExpressionCompiler.of(stored).in(this.surroundings).forKeys());
+    this.compiler = ExpressionCompiler.of(stored).in(this.surroundings);
+    TableKeys keys = new TableKeys(table, compiler.forKeys());
     this.order = new KeyOrder(table, keys);
     this.places = wanted.stream().mapToInt(name -> columns.indexOf(known.get(name))).toArray();
     this.schema =
@@ -137,20 +144,44 @@ public final class FinalRead implements BatchStream {
     return this;
   }
 
-  private SortedMerge merge(List<Integer> group, boolean onHeap) {
+  /**
+   * Lets the rows of some parts pass without a merge, unless another part has their key. It is
+   * called before any read.
+   *
+   * @param names as {@link FinalRanges} has found them for these granules
+   */
+  @Internal
+  public FinalRead around(Set<String> names) {
+    largeParts = names;
+    return this;
+  }
+
+  private MergedBlocks merge(List<Integer> group, boolean onHeap) {
     BitSet wanted = new BitSet();
     Arrays.stream(places).forEach(wanted::set);
-    return new SortedMerge(
-        group.stream().map(part -> new PartRows(part, onHeap)).toList(),
-        columns,
-        order,
+    BlockForm form =
         onHeap
             ? new BlockForm(BLOCK_ROWS, BlockForm.Cuts.ANYWHERE, wanted::get)
-            : BlockForm.of(BLOCK_ROWS, BlockForm.Cuts.FULL),
-        RowFold.toRead(table, columns, options),
-        Folding.of(table, columns, options, surroundings, allocator),
-        List.of(),
-        allocator);
+            : BlockForm.of(BLOCK_ROWS, BlockForm.Cuts.FULL);
+    List<PartRows> sources = new ArrayList<>();
+    int large = -1;
+    for (int part : group) {
+      boolean isLarge = onHeap && largeParts.contains(parts.parts().get(part).name());
+      large = isLarge ? sources.size() : large;
+      sources.add(new PartRows(part, onHeap, isLarge));
+    }
+    if (large >= 0 && keepsLoneRow.isEmpty()) {
+      keepsLoneRow =
+          keepsLoneRow(table).orElseThrow().stream()
+              .reduce((a, b) -> FunctionCall.of("and", a, b))
+              .map(compiler::compile);
+    }
+    Optional<RowFold> fold = RowFold.toRead(table, columns, options);
+    Optional<Folding> folding = Folding.of(table, columns, options, surroundings, allocator);
+    return large < 0
+        ? new SortedMerge(sources, columns, order, form, fold, folding, List.of(), allocator)
+        : new SparseMerge(
+            sources.remove(large), large, sources, columns, order, form, fold, folding, allocator);
   }
 
   /**
@@ -341,16 +372,24 @@ public final class FinalRead implements BatchStream {
   }
 
   /** The batches of a part as chunks, trimmed to the range. */
-  private final class PartRows implements SortedRows {
+  private final class PartRows implements SparseMerge.LargeRows {
     private final BatchStream stream;
     private final boolean apart;
     private final boolean onHeap;
+    private final boolean large;
+    private final BitSet unkept = new BitSet();
     private boolean ended;
 
-    PartRows(int part, boolean onHeap) {
+    PartRows(int part, boolean onHeap, boolean large) {
       this.stream = parts.streams().get(part);
       this.apart = CollapsingFold.keepsApart(table, parts.parts().get(part));
       this.onHeap = onHeap;
+      this.large = large;
+    }
+
+    @Override
+    public BitSet unkept() {
+      return unkept;
     }
 
     @Override
@@ -381,9 +420,22 @@ public final class FinalRead implements BatchStream {
       try (BatchMemory memory = new BatchMemory(allocator)) {
         ColumnBatch rows = stream.nextColumns(memory);
         ended = rows == null;
-        return ended || rows.rows() == 0
-            ? Optional.empty()
-            : Optional.of(order.chunk(columns, rows, memory, allocator));
+        if (ended || rows.rows() == 0) {
+          return Optional.empty();
+        }
+        if (large && keepsLoneRow.isPresent()) {
+          noteUnkept(keepsLoneRow.get().truths(rows, allocator), rows.rows());
+        }
+        return Optional.of(order.chunk(columns, rows, memory, !large, allocator));
+      }
+    }
+
+    private void noteUnkept(boolean[] kept, int rowCount) {
+      unkept.clear();
+      for (int row = 0; row < rowCount; row++) {
+        if (!kept[row]) {
+          unkept.set(row);
+        }
       }
     }
 

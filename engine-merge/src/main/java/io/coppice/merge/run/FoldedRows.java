@@ -97,13 +97,18 @@ final class FoldedRows implements AutoCloseable {
     return true;
   }
 
-  /** No more rows come. */
+  /** How many groups wait to be settled. */
+  int groupCount() {
+    return groupCount;
+  }
+
+  /** No more rows of the last group come. */
   void end() {
     ended = true;
   }
 
-  /** Makes rows of all groups that are whole. */
-  void settle() {
+  /** Makes rows of all groups that are whole. Returns the numbers of those that stay. */
+  int[] settle() {
     int whole = ended ? groupCount : groupCount - 1;
     int[] kept = addWaiting(whole);
     List<BatchColumn> results = Arrays.asList(new BatchColumn[definitions.size()]);
@@ -123,6 +128,7 @@ final class FoldedRows implements AutoCloseable {
     made = results;
     blockRows += kept.length;
     groupCount -= whole;
+    return kept;
   }
 
   /** Adds the waiting rows to the columns, and returns those of the whole groups that stay. */

@@ -105,14 +105,16 @@ final class KeyOrder {
    *
    * @param batch borrowed, with rows
    * @param scratch for computed keys; the caller releases it
+   * @param withLongs false if its keys are compared only by their values
    */
   Chunk chunk(
       List<ColumnDefinition> definitions,
       ColumnBatch batch,
       BatchMemory scratch,
+      boolean withLongs,
       BufferAllocator allocator) {
     BatchMemory memory = new BatchMemory(allocator);
-    long sizeBytes = (types.length + 1L) * Long.BYTES * batch.rows();
+    long sizeBytes = ((withLongs ? types.length : 0) + 1L) * Long.BYTES * batch.rows();
     List<ChunkColumn> columns = new ArrayList<>();
     for (BatchColumn given : batch.columns()) {
       ChunkColumn.OfHeap column =
@@ -132,16 +134,15 @@ final class KeyOrder {
       }
     }
     Reserved reserved = Reserved.ofBlock(allocator, "the rows that FINAL merges", sizeBytes);
+    Runnable closing =
+        () -> {
+          memory.close();
+          reserved.close();
+        };
     try {
-      return chunk(
-          columns,
-          key,
-          batch.rows(),
-          List.of(),
-          () -> {
-            memory.close();
-            reserved.close();
-          });
+      return withLongs
+          ? chunk(columns, key, batch.rows(), List.of(), closing)
+          : new Chunk(columns, key, batch.rows(), closing);
     } catch (RuntimeException | Error e) {
       reserved.close();
       throw e;
@@ -177,6 +178,20 @@ final class KeyOrder {
   /** Compares two values of one element of the key, in its direction. */
   int compare(int element, ChunkColumn a, int x, ChunkColumn b, int y) {
     return descending[element] ? b.compare(y, a, x) : a.compare(x, b, y);
+  }
+
+  /** The same without the columns' longs, which would be made for all their rows. */
+  int compareValues(int element, ChunkColumn a, int x, ChunkColumn b, int y) {
+    return descending[element] ? b.compareValues(y, a, x) : a.compareValues(x, b, y);
+  }
+
+  /** Compares two rows by all elements of the key, without longs. */
+  int compareValues(Chunk a, int x, Chunk b, int y) {
+    int comparison = 0;
+    for (int i = 0; comparison == 0 && i < types.length; i++) {
+      comparison = compareValues(i, a.key(i), x, b.key(i), y);
+    }
+    return comparison;
   }
 
   /** Joins narrow integers into one long, so that two longs decide more of a long key. */

@@ -29,6 +29,14 @@ public record KeyRanges(TableDefinition table, MarkCache marks, BufferAllocator 
    * @param rowWeight what one row counts for the size of a range
    */
   public record Input(LoadedPart part, List<GranuleRange> ranges, double rowWeight) {
+    long rowCount() {
+      long rows = 0;
+      for (GranuleRange range : ranges) {
+        rows += part.granuleStart(range.to()) - part.granuleStart(range.from());
+      }
+      return rows;
+    }
+
     int[] granules() {
       return ranges.stream().flatMapToInt(r -> IntStream.range(r.from(), r.to())).toArray();
     }
@@ -42,8 +50,12 @@ public record KeyRanges(TableDefinition table, MarkCache marks, BufferAllocator 
   public record Range(
       Map<String, List<GranuleRange>> granules, KeyBounds bounds, long rowCount, long weight) {}
 
-  /** The first key of a granule. */
-  private record Start(KeyPrefixes index, int granule, double weight) {
+  /**
+   * The first key of a granule.
+   *
+   * @param preferred whether a range should begin here even if the one before is short
+   */
+  private record Start(KeyPrefixes index, int granule, double weight, boolean preferred) {
     int compare(KeyPrefixes other, int row) {
       return index.compare(granule, other.values(), row);
     }
@@ -92,6 +104,14 @@ public record KeyRanges(TableDefinition table, MarkCache marks, BufferAllocator 
 
   /** Ranges of about this weight, in the order of the key. */
   public List<Range> divide(List<Input> inputs, long weight) throws IOException {
+    return divide(inputs, weight, false);
+  }
+
+  /**
+   * @param atLargeParts whether a range begins with each part that would fill a quarter of one.
+   *     Large parts that follow each other are then in different ranges
+   */
+  List<Range> divide(List<Input> inputs, long weight, boolean atLargeParts) throws IOException {
     Range whole = whole(inputs);
     int length = whole.weight() > weight ? keyLength() : 0;
     if (length == 0) {
@@ -106,7 +126,7 @@ public record KeyRanges(TableDefinition table, MarkCache marks, BufferAllocator 
           return List.of(whole);
         }
       }
-      return ranges(inputs, indexes, bounds(inputs, indexes, weight), length);
+      return ranges(inputs, indexes, bounds(inputs, indexes, weight, atLargeParts), length);
     } finally {
       indexes.forEach(KeyPrefixes::close);
     }
@@ -127,13 +147,16 @@ public record KeyRanges(TableDefinition table, MarkCache marks, BufferAllocator 
   }
 
   /** Strictly ascending keys, with granules of about {@code weight} between two. */
-  private static List<Start> bounds(List<Input> inputs, List<KeyPrefixes> indexes, long weight) {
+  private static List<Start> bounds(
+      List<Input> inputs, List<KeyPrefixes> indexes, long weight, boolean atLargeParts) {
     List<Start> starts = new ArrayList<>();
     for (int i = 0; i < inputs.size(); i++) {
       Input input = inputs.get(i);
+      boolean preferred = atLargeParts && input.rowCount() * input.rowWeight() >= weight / 4.0;
       for (int granule : input.granules()) {
-        starts.add(
-            new Start(indexes.get(i), granule, input.part().rowsIn(granule) * input.rowWeight()));
+        double own = input.part().rowsIn(granule) * input.rowWeight();
+        starts.add(new Start(indexes.get(i), granule, own, preferred));
+        preferred = false;
       }
     }
     starts.sort((a, b) -> a.compare(b.index(), b.granule()));
@@ -141,7 +164,8 @@ public record KeyRanges(TableDefinition table, MarkCache marks, BufferAllocator 
     double since = 0;
     for (int i = 0; i < starts.size(); i++) {
       Start start = starts.get(i);
-      if (since >= weight && starts.get(i - 1).compare(start.index(), start.granule()) < 0) {
+      if (since >= (start.preferred() ? weight / 8.0 : weight)
+          && starts.get(i - 1).compare(start.index(), start.granule()) < 0) {
         bounds.add(start);
         since = 0;
       }

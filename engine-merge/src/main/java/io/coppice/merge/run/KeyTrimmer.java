@@ -47,8 +47,12 @@ final class KeyTrimmer implements AutoCloseable {
               ? new ChunkColumn.OfHeap(BatchColumn.of(value, 1, memory), like.type, memory)
               : new ChunkColumn.OfVector(value, like.type, 1));
     }
-    int low = 0;
+    // Most chunks lie on one side of the bound.
+    if (!isBefore(chunk, 0, bound)) {
+      return 0;
+    }
     int high = chunk.rows();
+    int low = isBefore(chunk, high - 1, bound) ? high : 1;
     while (low < high) {
       int middle = (low + high) >>> 1;
       if (isBefore(chunk, middle, bound)) {
@@ -63,7 +67,7 @@ final class KeyTrimmer implements AutoCloseable {
   private boolean isBefore(Chunk chunk, int row, List<ChunkColumn> bound) {
     int comparison = 0;
     for (int i = 0; comparison == 0 && i < bound.size(); i++) {
-      comparison = order.compare(i, chunk.key(i), row, bound.get(i), 0);
+      comparison = order.compareValues(i, chunk.key(i), row, bound.get(i), 0);
     }
     return comparison < 0;
   }

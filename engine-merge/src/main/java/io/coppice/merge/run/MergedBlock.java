@@ -2,9 +2,11 @@ package io.coppice.merge.run;
 
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
+import io.coppice.language.type.DataType;
 import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.SharedDictionaries;
 import io.coppice.parts.column.Vectors;
+import io.coppice.parts.table.ColumnDefinition;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.arrow.memory.BufferAllocator;
@@ -70,6 +72,17 @@ public final class MergedBlock implements AutoCloseable {
   /** A column in the form in which it was made. */
   BatchColumn column(int index) {
     return columns.get(index);
+  }
+
+  /** A copy of its columns on the heap, as a chunk without a key. */
+  Chunk toChunk(List<ColumnDefinition> definitions, BufferAllocator allocator) {
+    BatchMemory memory = new BatchMemory(allocator);
+    List<ChunkColumn> copies = new ArrayList<>();
+    for (BatchColumn column : columns) {
+      DataType type = definitions.get(copies.size()).type();
+      copies.add(column == null ? null : new ChunkColumn.OfHeap(column, type, memory));
+    }
+    return new Chunk(copies, List.of(), rows, memory::close);
   }
 
   /** How many rows there are. */

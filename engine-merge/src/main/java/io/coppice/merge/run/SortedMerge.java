@@ -19,7 +19,7 @@ import org.apache.arrow.memory.BufferAllocator;
  * <p>In memory is a granule of each source, and those that the rows of the next block are of.
  * Confined to one thread; the owner closes it. Sources are borrowed.
  */
-final class SortedMerge implements AutoCloseable {
+final class SortedMerge implements MergedBlocks {
   /*
    * A line of sources, by their present row. The one on top gives as many rows as come before the
    * present row of the next; when it stands at the start of a granule that comes before that row as
@@ -132,17 +132,19 @@ final class SortedMerge implements AutoCloseable {
     return rowsRead;
   }
 
-  /**
-   * The next block, which the caller closes; empty at the end. A block without rows where many were
-   * folded and nothing is full yet.
-   */
-  Optional<MergedBlock> next() throws IOException {
+  /** Reads the first rows of each source. A caller that takes single rows begins with this. */
+  void begin() throws IOException {
     if (!begun) {
       begun = true;
       for (Cursor cursor : cursors) {
         load(cursor);
       }
     }
+  }
+
+  @Override
+  public Optional<MergedBlock> next() throws IOException {
+    begin();
     if (fold.isPresent()) {
       return folded(fold.get());
     }
@@ -231,8 +233,30 @@ final class SortedMerge implements AutoCloseable {
   }
 
   /** Whether the window has another row. It is filled again when it is used up. */
-  private boolean hasRow() throws IOException {
+  boolean hasRow() throws IOException {
     return next < window.size() || nextWindow();
+  }
+
+  /** The chunk of the window's next row. It is held until {@link #hasRow} is asked for another. */
+  Chunk chunk() {
+    return window.chunk(next);
+  }
+
+  int row() {
+    return window.row(next);
+  }
+
+  int source() {
+    return window.source(next);
+  }
+
+  /** Whether the next row has the key of the one before it. */
+  boolean sameKey() {
+    return window.sameKey(next);
+  }
+
+  void skipRow() {
+    next++;
   }
 
   private boolean nextWindow() throws IOException {

@@ -51,7 +51,6 @@ import io.coppice.query.plan.Source;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashSet;
@@ -67,7 +66,7 @@ import org.apache.arrow.memory.BufferAllocator;
 /**
  * A table read with FINAL: its rows are those that a merge of all parts would leave. Conditions
  * that hold for all rows of a key or for none are applied before the merge, and the others after
- * it. Granules whose keys no other row has are read without a merge.
+ * it. Rows whose keys no other row has are read without a merge, if they are many.
  */
 public final class FinalSource implements Source {
 
@@ -210,7 +209,7 @@ public final class FinalSource implements Source {
       for (Piece piece : pieces) {
         KeyRanges.Range range = piece.range();
         if (piece.merged()) {
-          all.add(new RunPiece.Computed(range.rowCount(), to -> merged.read(scan, range, to)));
+          all.add(new RunPiece.Computed(range.rowCount(), to -> merged.read(scan, piece, to)));
           continue;
         }
         range
@@ -314,13 +313,13 @@ public final class FinalSource implements Source {
       return rows;
     }
 
-    RunPiece.Read read(Scan held, KeyRanges.Range range, RunPiece.Target to) throws IOException {
+    RunPiece.Read read(Scan held, Piece piece, RunPiece.Target to) throws IOException {
       ReadProgress read = new ReadProgress(context.read().cancellation(), () -> {});
       try (Rows rows =
               finish(
                   new ScanRows(
                       columns(stored),
-                      merge(held, range, stored, context.allocator()),
+                      merge(held, piece, stored, context.allocator()),
                       read,
                       context.allocator()));
           BatchMemory memory = new BatchMemory(context.allocator())) {
@@ -331,7 +330,7 @@ public final class FinalSource implements Source {
         }
       }
       // Granules that two ranges share count once.
-      return new RunPiece.Read(Math.min(read.rows(), range.rowCount()), read.bytes());
+      return new RunPiece.Read(Math.min(read.rows(), piece.range().rowCount()), read.bytes());
     }
   }
 
@@ -435,8 +434,8 @@ public final class FinalSource implements Source {
         return new ScanRows(
             columns(columns), merge(parts, columns, allocator), context.read(), allocator);
       }
-      Set<KeyRanges.Range> unmerged = Collections.newSetFromMap(new IdentityHashMap<>());
-      pieces.stream().filter(piece -> !piece.merged()).map(Piece::range).forEach(unmerged::add);
+      IdentityHashMap<KeyRanges.Range, Piece> ofRanges = new IdentityHashMap<>();
+      pieces.forEach(piece -> ofRanges.put(piece.range(), piece));
       // A lone row is final, so the scan may drop it before it is copied. The rest is asked again.
       boolean repeatable =
           filter
@@ -451,9 +450,9 @@ public final class FinalSource implements Source {
               columns(columns),
               pieces.stream().map(Piece::range).toList(),
               (range, own) ->
-                  unmerged.contains(range)
-                      ? lone.granules(range.granules()).open(own)
-                      : merge(scan, range, columns, own),
+                  ofRanges.get(range).merged()
+                      ? merge(scan, ofRanges.get(range), columns, own)
+                      : lone.granules(range.granules()).open(own),
               context.workers(),
               context.read(),
               allocator)
@@ -490,7 +489,8 @@ public final class FinalSource implements Source {
   }
 
   private static boolean isOneMerge(List<Piece> pieces) {
-    return pieces.size() < 2 && pieces.stream().allMatch(Piece::merged);
+    return pieces.size() < 2
+        && pieces.stream().allMatch(piece -> piece.merged() && piece.largeParts().isEmpty());
   }
 
   /** The scan of granules that need no merge. */
@@ -503,11 +503,14 @@ public final class FinalSource implements Source {
     return all(conditions).map(scan::where).orElse(scan);
   }
 
-  private FinalRead merge(
-      Scan scan, KeyRanges.Range range, List<String> columns, BufferAllocator allocator)
+  private FinalRead merge(Scan scan, Piece piece, List<String> columns, BufferAllocator allocator)
       throws IOException {
-    return merge(openParts(scan.granules(range.granules()), allocator), columns, allocator)
-        .within(range.bounds());
+    // A batch of a large part takes less time than handing it from one thread to another.
+    Scan ofRange =
+        scan.granules(piece.range().granules()).readingAhead(piece.largeParts().isEmpty());
+    return merge(openParts(ofRange, allocator), columns, allocator)
+        .around(piece.largeParts())
+        .within(piece.range().bounds());
   }
 
   private static PartStreams openParts(Scan scan, BufferAllocator allocator) throws IOException {

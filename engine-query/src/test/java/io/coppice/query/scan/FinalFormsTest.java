@@ -3,6 +3,8 @@ package io.coppice.query.scan;
 import static io.coppice.merge.run.GraphiteRollup.Metrics.ALL;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.check.SmallThresholds;
+import io.coppice.base.check.Threshold;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.seed.Seeds;
@@ -11,6 +13,7 @@ import io.coppice.fixtures.Sweep;
 import io.coppice.merge.run.GraphiteRollup;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -123,6 +126,15 @@ class FinalFormsTest {
 
   private void fill(String engine, List<String> columns, String key, int parts, int rows)
       throws IOException {
+    create(engine, columns, key, random.nextBoolean() ? 8192 : 100);
+    int keyCount = 1 + random.nextInt(rows * parts);
+    for (int part = 0; part < parts; part++) {
+      insert(columns, part, "intHash64(h) % " + keyCount, rows, false);
+    }
+  }
+
+  private void create(String engine, List<String> columns, String key, int granuleRows)
+      throws IOException {
     List<String[]> split = columns.stream().map(column -> column.split("\\|")).toList();
     db.run(
         ("CREATE OR REPLACE TABLE t (%s) ENGINE = %s ORDER BY %s SETTINGS allow_nullable_key = 1,"
@@ -132,20 +144,93 @@ class FinalFormsTest {
                 split.stream().map(c -> c[0] + " " + c[1]).collect(Collectors.joining(", ")),
                 engine,
                 key,
-                random.nextBoolean() ? 8192 : 100,
+                granuleRows,
                 random.nextBoolean() ? 0 : 1 << 30));
-    int keyCount = 1 + random.nextInt(rows * parts);
+  }
+
+  /**
+   * @param n gives the number from which keys are made
+   * @param folded whether the insert folds the rows of each key
+   */
+  private void insert(List<String> columns, int part, String n, int rows, boolean folded)
+      throws IOException {
+    db.run(
+        ("INSERT INTO t SELECT %s FROM (SELECT number, %s AS part, cityHash64(number, part, %s)"
+                + " AS h, toUInt32(%s) AS n FROM numbers(%s)) SETTINGS optimize_on_insert = %s")
+            .formatted(
+                columns.stream().map(c -> c.split("\\|")[2]).collect(Collectors.joining(", ")),
+                part,
+                random.nextInt(1000),
+                n,
+                rows,
+                folded ? 1 : 0));
+  }
+
+  /**
+   * A large part at any place among small ones, whose keys repeat and also lie beyond its ends. A
+   * scan of the API merges all rows, and a query searches the large part.
+   */
+  private void compareAroundALargePart(String engine, List<String> columns, String key)
+      throws IOException {
+    int rows = Sweep.size(500, 3000);
+    create(engine, columns, key, List.of(7, 64, 8192).get(random.nextInt(3)));
+    db.run(
+        "ALTER TABLE t MODIFY SETTING enable_block_number_column = 1, enable_block_offset_column = 1");
+    int parts = 2 + random.nextInt(3);
+    int place = random.nextInt(parts);
     for (int part = 0; part < parts; part++) {
-      db.run(
-          ("INSERT INTO t SELECT %s FROM (SELECT number, %s AS part, cityHash64(number, part, %s)"
-                  + " AS h, toUInt32(intHash64(h) %% %s) AS n FROM numbers(%s)) SETTINGS"
-                  + " optimize_on_insert = 0")
-              .formatted(
-                  split.stream().map(c -> c[2]).collect(Collectors.joining(", ")),
-                  part,
-                  random.nextInt(1000),
-                  keyCount,
-                  rows));
+      if (part == place) {
+        insert(columns, part, "number + 20", rows, random.nextInt(4) > 0);
+      } else {
+        String n = "if(h %% 4 = 0, 100 + h %% 3, intHash64(h) %% %s)".formatted(rows + 40);
+        insert(columns, part, n, 1 + random.nextInt(30), false);
+      }
+    }
+    db.run(
+        List.of(
+                "SELECT 1",
+                "DELETE FROM t WHERE toUInt32(Time) % 13 = 0",
+                "UPDATE t SET Value = 0.5 WHERE toUInt32(Time) % 13 = 0")
+            .get(random.nextInt(3)));
+    List<String> scanned = db.rows(db.engine.table("t").newScan().finalRows(true));
+    // The part is large only in a draw that makes FINAL_LONE_ROWS small.
+    int large = 0;
+    for (int draw = 0; draw < 20 && large < 2; draw++) {
+      try (SmallThresholds small =
+          SmallThresholds.draw(random.nextLong(), one -> one.name().matches("(FINAL|MERGE)_.*"))) {
+        String what = "%s by %s, seed %s".formatted(engine, key, seed);
+        assertThat(db.run("SELECT * FROM t FINAL")).as(what).isEqualTo(scanned);
+        assertThat(db.run("SELECT count() FROM t FINAL"))
+            .as(what)
+            .containsExactly("" + scanned.size());
+        large += small.crossed().contains(Threshold.FINAL_LONE_ROWS) ? 1 : 0;
+      }
+    }
+    assertThat(db.engine.allocator().getAllocatedMemory()).isZero();
+  }
+
+  @Tag("sweep")
+  @Test
+  @Tag("extended")
+  void everyEngineGivesTheSameRowsAroundALargePart() throws IOException {
+    // A row with one of these columns is always merged in a SummingMergeTree.
+    List<String> simple =
+        COLUMNS.stream().filter(one -> !one.matches(".*(Map\\.|AggregateFunction).*")).toList();
+    for (String engine : ENGINES.subList(0, ENGINES.size() - 1)) {
+      compareAroundALargePart(
+          engine, engine.startsWith("Summing") ? simple : COLUMNS, "(Path, Time)");
+    }
+  }
+
+  @Tag("sweep")
+  @Test
+  @Tag("extended")
+  void everyKeyIsFoundInALargePart() throws IOException {
+    for (String line : KEYS) {
+      String[] key = line.split("\\|");
+      List<String> columns = new ArrayList<>(COLUMNS.subList(0, 3));
+      columns.addAll(List.of("k|" + key[0] + "|" + key[1], "id|UInt32|part * 1000000 + number"));
+      compareAroundALargePart("ReplacingMergeTree", columns, key[2]);
     }
   }
 

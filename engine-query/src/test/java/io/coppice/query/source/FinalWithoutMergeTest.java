@@ -2,6 +2,7 @@ package io.coppice.query.source;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.sun.management.ThreadMXBean;
 import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.seed.Seeds;
 import io.coppice.engine.Engine;
@@ -9,6 +10,7 @@ import io.coppice.engine.EngineConfig;
 import io.coppice.query.Session;
 import io.coppice.query.fixture.Texts;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
@@ -92,6 +94,48 @@ class FinalWithoutMergeTest {
     compare(
         "SELECT cityHash64(groupArray(k + v)) FROM (SELECT k, v FROM t FINAL WHERE v < 2 LIMIT 1000000)");
     compare("SELECT sum(c), count() FROM (SELECT k, count() AS c FROM t FINAL GROUP BY k)");
+  }
+
+  @ParameterizedTest
+  @Tag("extended")
+  @ValueSource(
+      strings = {
+        "ReplacingMergeTree(v, gone)",
+        "CollapsingMergeTree(sign)",
+        "SummingMergeTree((v, gone))"
+      })
+  void largePartsMeetScatteredKeys(String kind) throws IOException {
+    sql(
+        "CREATE TABLE t %s ENGINE = %s %s ORDER BY k"
+            .formatted(COLUMNS, kind, pick("", "PARTITION BY k > 100000", "PARTITION BY k % 2")));
+    insert("t", 0, 300, "number * 997");
+    insert("t", 0, 150_000, "number");
+    insert("t", 150_000, 150_000, "number");
+    insert("t", 0, 1000, "intDiv(number, 2) * 701");
+    for (String where : List.of("", "PREWHERE v > 0 WHERE twice = 2 AND k > 700")) {
+      compare("SELECT count(), sum(twice), cityHash64(groupArray(k + v)) FROM t FINAL " + where);
+    }
+    compare("SELECT k, s, v FROM t FINAL LIMIT 100000, 3000");
+  }
+
+  /** A merge of all rows has a long for the key of each, and arrays that order them. */
+  @Test
+  void aFewScatteredKeysCostLittleBesideAPlainScan() throws IOException {
+    sql("CREATE TABLE t " + COLUMNS + " ENGINE = ReplacingMergeTree ORDER BY k");
+    insert("t", 0, 400_000, "number");
+    insert("t", 0, 100, "number * 4001");
+    String query = "SELECT sum(v) FROM t FINAL";
+    compare(query);
+    assertThat(allocatedBytes(query + " SETTINGS max_threads = 1"))
+        .isLessThan(allocatedBytes(query + MERGED + ", max_threads = 1") / 2);
+  }
+
+  private long allocatedBytes(String query) throws IOException {
+    ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+    sql(query);
+    long before = threads.getCurrentThreadAllocatedBytes();
+    sql(query);
+    return threads.getCurrentThreadAllocatedBytes() - before;
   }
 
   @ParameterizedTest
