@@ -117,7 +117,7 @@ public final class Engine implements AutoCloseable {
       for (int attempt = 1; ; attempt++) {
         Engine engine = new Engine(config, viewsStopped);
         if (!config.readOnly()) {
-          SmallEngines.forgetRows(engine);
+          SmallEngines.forgetRows(engine, engine.registry.alreadyOpen());
         }
         engine.housekeeping.start();
         engine.registry.start();
@@ -145,7 +145,7 @@ public final class Engine implements AutoCloseable {
     resources =
         new EngineResources(
             config,
-            () -> registry().open(),
+            () -> registry().workSources(),
             () -> registry().moves(),
             made -> new Distribution(made, this::registry));
     resources.startViewsStopped(viewsStopped);

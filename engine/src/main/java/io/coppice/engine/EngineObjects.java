@@ -394,7 +394,7 @@ public final class EngineObjects {
                     name ->
                         !(call.arguments().get(0).bare() instanceof Expression.Identifier word)
                             || word.parts().size() == 2
-                            || tables.open().stream().anyMatch(table -> table.name().equals(name)))
+                            || tables.routes().served(name).isPresent())
                 .map(name -> hasQuery ? withAliasOf(call, bound(call, name)) : bound(call, name))
                 .orElse(call));
   }

@@ -2,7 +2,10 @@ package io.coppice.engine;
 
 import io.coppice.language.statement.TableName;
 
-/** Is told how far the tables of an engine have come while it is opened. */
+/**
+ * Is told how far the tables of an engine have come while it is opened. An engine that has one
+ * opens all its tables at once, instead of at their first use.
+ */
 @FunctionalInterface
 public interface LoadProgress {
   /** Nobody. */

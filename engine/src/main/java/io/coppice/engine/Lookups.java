@@ -107,9 +107,7 @@ public final class Lookups {
   /** The dictionary, or the table of engine Join, that has a name in a version of the catalog. */
   public static TableVersion find(CatalogVersion catalog, TableName name, boolean join) {
     Optional<TableVersion> found = catalog.find(name);
-    if (found.isEmpty()
-        && (join
-            || catalog.unserved().stream().anyMatch(other -> other.name().equals(name.text())))) {
+    if (found.isEmpty() && (join || catalog.unserved(name).isPresent())) {
       throw catalog.missing(name);
     }
     return found
@@ -275,7 +273,7 @@ public final class Lookups {
 
   private boolean isOpen(TableVersion table) {
     return tables.findAnywhere(table.name()).equals(Optional.of(table.storage()))
-        || tables.open().contains(table.storage());
+        || tables.alreadyOpen().contains(table.storage());
   }
 
   private LookupRows ofJoin(TableVersion join, EngineSnapshot snapshot) {

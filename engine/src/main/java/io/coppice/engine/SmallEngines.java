@@ -22,6 +22,7 @@ import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableSettings.Profile;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -68,10 +69,9 @@ public final class SmallEngines {
   }
 
   /** Empties the tables with {@code persistent = 0}. A failure leaves the engine usable. */
-  static void forgetRows(Engine engine) {
-    for (Table table : engine.tables()) {
-      if (table.create().constraints().contains(NOT_PERSISTENT)
-          && table.create().engineName().equals("MergeTree")) {
+  static void forgetRows(Engine engine, Collection<? extends Storage> tables) {
+    for (Storage table : tables) {
+      if (forgetsRows(table.create())) {
         try {
           engine.truncateTable(table.name(), false);
         } catch (EngineException e) {
@@ -83,6 +83,12 @@ public final class SmallEngines {
         }
       }
     }
+  }
+
+  /** Whether a start empties the table. */
+  @Internal
+  public static boolean forgetsRows(CreateTable create) {
+    return create.constraints().contains(NOT_PERSISTENT) && create.engineName().equals("MergeTree");
   }
 
   /** The MergeTree table for a new table of these engines; any other as it is. */

@@ -356,7 +356,10 @@ public final class ViewRefresh {
       LOG.log(System.Logger.Level.DEBUG, "refresh of " + view.name().text(), e);
     } finally {
       finish(new Success(start, millis() - start, rows), error, cancellation.cancelled());
-      context.tables().open().forEach(table -> of(table).ifPresent(ViewRefresh::beginIfRequested));
+      context
+          .tables()
+          .alreadyOpen()
+          .forEach(table -> of(table).ifPresent(ViewRefresh::beginIfRequested));
     }
   }
 

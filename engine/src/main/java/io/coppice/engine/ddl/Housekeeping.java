@@ -75,7 +75,8 @@ public record Housekeeping(
     registry.lock().get().retryDrops();
     resources.disks().outages().retryDeletions();
     registry.openWaiting();
-    for (ManagedStorage table : registry.open()) {
+    registry.openUnused();
+    for (ManagedStorage table : registry.alreadyOpen()) {
       try {
         table.clean();
       } catch (RuntimeException e) {

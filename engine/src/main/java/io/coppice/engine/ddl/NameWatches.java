@@ -1,10 +1,8 @@
 package io.coppice.engine.ddl;
 
-import io.coppice.engine.view.ManagedStorage;
+import io.coppice.engine.snapshot.CatalogVersion;
 import io.coppice.language.statement.TableName;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -34,13 +32,10 @@ final class NameWatches {
   }
 
   /** Notes a change of the catalog, once lookups see it. */
-  void published(
-      List<TableName> names,
-      Map<TableName, ManagedStorage> before,
-      Map<TableName, ManagedStorage> after) {
+  void published(List<TableName> names, CatalogVersion before, CatalogVersion after) {
     for (Watch watch : open) {
       names.stream()
-          .filter(name -> !Objects.equals(before.get(name), after.get(name)))
+          .filter(name -> !before.storage(name).equals(after.storage(name)))
           .forEach(watch.changed::add);
     }
   }

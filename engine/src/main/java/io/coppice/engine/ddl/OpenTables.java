@@ -14,6 +14,7 @@ import io.coppice.engine.catalog.TableEntry;
 import io.coppice.engine.mergetree.MergeTreeStorage;
 import io.coppice.engine.replicated.AbandonedReplicas;
 import io.coppice.engine.replicated.ReplicatedStorage;
+import io.coppice.engine.view.DeferredTable;
 import io.coppice.engine.view.ManagedStorage;
 import io.coppice.engine.view.StorageContext;
 import io.coppice.engine.view.ViewStorage;
@@ -31,12 +32,15 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
  * Opens the tables of the catalog, holds them by name, and retires them. Guarded by the {@link
  * CatalogLock}; lookups use {@link TableRegistry}. With assertions on, that compares each
  * publication with all open tables.
+ *
+ * <p>A {@link DeferredTable} is opened and taken over as soon as a change asks for its name.
  */
 public final class OpenTables {
   private static final System.Logger LOG = System.getLogger(Engine.class.getName());
@@ -53,6 +57,9 @@ public final class OpenTables {
   private final AbandonedReplicas abandoned;
   private final Map<TableName, ManagedStorage> tables = new LinkedHashMap<>();
   private final Map<TableName, String> broken = new LinkedHashMap<>();
+
+  private final Map<TableName, DeferredTable> deferred = new LinkedHashMap<>();
+  private final DeferredOpening deferral;
 
   /** The names whose entries or tables may differ from what was last published. */
   private final Set<TableName> changed = new TreeSet<>(NameIndex.ORDER);
@@ -85,18 +92,75 @@ public final class OpenTables {
     this.following = following;
     this.detaching = detaching;
     this.abandoned = abandoned;
+    this.deferral = new DeferredOpening(context);
   }
 
   /** The open table of a name; null if there is none. */
   ManagedStorage get(TableName name) {
+    takeOver(name);
     return tables.get(name);
   }
 
   boolean has(TableName name) {
-    return tables.containsKey(name);
+    return get(name) != null;
   }
 
-  /** The tables that have names. */
+  /** Any thread may use it. */
+  DeferredOpening deferral() {
+    return deferral;
+  }
+
+  /** The deferred table of a name, until it is taken over. */
+  Optional<DeferredTable> deferred(TableName name) {
+    return Optional.ofNullable(deferred.get(name));
+  }
+
+  /** The same, unless it must be taken over because it may have changed. */
+  Optional<DeferredTable> stillDeferred(TableName name) {
+    return deferred(name)
+        .filter(DeferredTable::isUntried)
+        .filter(table -> catalog.table(name).equals(Optional.of(table.entry())));
+  }
+
+  /** Opens a deferred table, which is then like any other. */
+  private void takeOver(TableName name) {
+    DeferredTable table = deferred.get(name);
+    if (table != null) {
+      table.open().ifPresent(first -> tables.put(name, first.storage()));
+      table.failure().ifPresent(reason -> broken.put(name, reason));
+      deferred.remove(name);
+      changed.add(name);
+    }
+  }
+
+  /** Takes over the deferred tables that somebody has opened, or has found broken. */
+  void takeOverOpened() {
+    for (DeferredTable table : List.copyOf(deferred.values())) {
+      if (!table.isUntried()) {
+        takeOver(table.name());
+      }
+    }
+  }
+
+  /** Begins the background work of the open tables, and of those that are opened later. */
+  void start() {
+    deferral.start();
+    takeOverOpened();
+    tables.values().forEach(ManagedStorage::start);
+  }
+
+  /** Lets no further table be opened. Returns the deferred ones that are open. */
+  List<ManagedStorage> closeDeferred() {
+    List<ManagedStorage> open = new ArrayList<>();
+    for (DeferredTable table : deferred.values()) {
+      deferral.clearUp(table);
+      table.close().ifPresent(open::add);
+    }
+    deferred.clear();
+    return open;
+  }
+
+  /** The open tables that have names, without the deferred ones. */
   Collection<ManagedStorage> named() {
     return Collections.unmodifiableCollection(tables.values());
   }
@@ -136,7 +200,10 @@ public final class OpenTables {
   }
 
   private Optional<TableEntry> unadopted(TableName name) {
-    return catalog.table(name).filter(entry -> has(name) && !entry.equals(get(name).entry()));
+    return catalog
+        .table(name)
+        .filter(entry -> deferred(name).filter(table -> table.entry().equals(entry)).isEmpty())
+        .filter(entry -> has(name) && !entry.equals(get(name).entry()));
   }
 
   private void put(TableName name, ManagedStorage table) {
@@ -146,6 +213,7 @@ public final class OpenTables {
 
   /** Frees a name, and returns its open table; null if there is none. */
   ManagedStorage remove(TableName name) {
+    takeOver(name);
     broken.remove(name);
     changed.add(name);
     return tables.remove(name);
@@ -153,6 +221,7 @@ public final class OpenTables {
 
   /** Gives tables other names, all at once. */
   void rename(Map<TableName, TableName> names) {
+    names.keySet().forEach(this::takeOver);
     rename(broken, names);
     rename(tables, names);
     changed.addAll(names.keySet());
@@ -172,11 +241,23 @@ public final class OpenTables {
     tables.clear();
   }
 
+  /** Opens the tables of a database when the engine starts. Plain ones may be deferred. */
+  void openOrDefer(DatabaseEntry database) {
+    openTables(database, entry -> deferral.of(database, entry));
+  }
+
   void openTables(DatabaseEntry database) {
+    openTables(database, entry -> Optional.empty());
+  }
+
+  private void openTables(
+      DatabaseEntry database, Function<TableEntry, Optional<DeferredTable>> deferring) {
     context.resources().replication().ifPresent(shared -> shared.nameReplica(database));
     for (TableEntry entry : catalog.tables(database.name())) {
       if (!entry.detached()) {
-        openTable(entry);
+        deferring
+            .apply(entry)
+            .ifPresentOrElse(table -> deferred.put(entry.name(), table), () -> openTable(entry));
       }
     }
   }
@@ -200,12 +281,15 @@ public final class OpenTables {
           entry.uuid(), new Waiting(failures, nowNanos() + REOPENING.after(failures).toNanos()));
     }
     if (broken.put(entry.name(), reason) == null) {
-      LOG.log(
-          System.Logger.Level.ERROR,
-          "table {0} is not available: {1}",
-          entry.name().text(),
-          reason);
+      logBroken(entry, reason, e);
+    } else {
+      LOG.log(System.Logger.Level.DEBUG, "table " + entry.name().text(), e);
     }
+  }
+
+  static void logBroken(TableEntry entry, String reason, Exception e) {
+    LOG.log(
+        System.Logger.Level.ERROR, "table {0} is not available: {1}", entry.name().text(), reason);
     LOG.log(System.Logger.Level.DEBUG, "table " + entry.name().text(), e);
   }
 

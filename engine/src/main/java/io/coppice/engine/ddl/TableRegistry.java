@@ -14,6 +14,7 @@ import io.coppice.engine.InsertRoute;
 import io.coppice.engine.ReplicationConfig;
 import io.coppice.engine.Storage;
 import io.coppice.engine.TemporaryTable;
+import io.coppice.engine.background.WorkSource;
 import io.coppice.engine.catalog.AmbiguousTimes;
 import io.coppice.engine.catalog.Catalog;
 import io.coppice.engine.catalog.CatalogLock;
@@ -39,6 +40,7 @@ import io.coppice.engine.snapshot.SnapshotSource;
 import io.coppice.engine.table.TableMoves;
 import io.coppice.engine.table.TableState;
 import io.coppice.engine.version.JointPublications;
+import io.coppice.engine.view.DeferredTable;
 import io.coppice.engine.view.ManagedStorage;
 import io.coppice.engine.view.MemoryMerge;
 import io.coppice.engine.view.MemoryStorage;
@@ -180,7 +182,7 @@ public final class TableRegistry implements Tables {
           open.noteChange(name);
           following.noteChange(name);
         });
-    catalog.databases().forEach(open::openTables);
+    catalog.databases().forEach(open::openOrDefer);
     publish();
     found.ifPresent(this::noteDoubts);
   }
@@ -212,7 +214,7 @@ public final class TableRegistry implements Tables {
     if (!context.resources().config().readOnly()) {
       context.resources().pendingTransactions().start();
     }
-    lock.change("start tables", () -> open.named().forEach(ManagedStorage::start));
+    lock.change("start tables", open::start);
     abandoned.remove();
     sharedDrops.start();
     leaving.start();
@@ -330,9 +332,44 @@ public final class TableRegistry implements Tables {
     return now == null ? List.of() : now.tables().values();
   }
 
+  @Override
+  public Collection<ManagedStorage> alreadyOpen() {
+    CatalogVersion now = view;
+    if (now == null || now.routes().deferred().isEmpty()) {
+      return now == null ? List.of() : now.opened().values();
+    }
+    return Stream.concat(
+            now.opened().values().stream(),
+            now.routes().deferred().stream().flatMap(table -> table.ifOpen().stream()))
+        .toList();
+  }
+
+  /** The tables for the pool of merges, which opens a deferred one when it looks at it. */
+  public List<WorkSource> workSources() {
+    // A table that is opened meanwhile is in both lists.
+    List<WorkSource> all = new ArrayList<>(untried());
+    all.addAll(alreadyOpen());
+    return all;
+  }
+
+  private List<DeferredTable> untried() {
+    return routes().deferred().stream().filter(DeferredTable::isUntried).toList();
+  }
+
+  /** Lets the background open the deferred tables, and publishes them when all are open. */
+  void openUnused() {
+    if (!routes().deferred().isEmpty() && open.deferral().isDue()) {
+      List<DeferredTable> untried = untried();
+      untried.forEach(context.resources().background()::look);
+      if (untried.isEmpty()) {
+        lock.tidy("open tables", open::takeOverOpened);
+      }
+    }
+  }
+
   /** The moves between disks of the open tables. */
   public List<TableMoves> moves() {
-    return open().stream()
+    return alreadyOpen().stream()
         .flatMap(table -> table.table().stream())
         .map(table -> table.storage().moves())
         .toList();
@@ -370,8 +407,18 @@ public final class TableRegistry implements Tables {
     return now().unserved();
   }
 
+  @Override
+  public List<Unserved> knownUnserved() {
+    return now().knownUnserved();
+  }
+
   public Map<TableName, Unserved> unservedTables() {
     return now().unservedTables();
+  }
+
+  /** Whether the table of a name exists and is not available. */
+  boolean isUnserved(TableName name) {
+    return now().unserved(name).isPresent();
   }
 
   private CatalogVersion now() {
@@ -388,7 +435,7 @@ public final class TableRegistry implements Tables {
     List<TableName> changed = open.changed();
     for (TableName name : changed) {
       served =
-          open.has(name) && catalog.table(name).isPresent()
+          open.stillDeferred(name).isEmpty() && open.has(name) && catalog.table(name).isPresent()
               ? served.with(name, open.get(name))
               : served.without(name);
     }
@@ -414,7 +461,7 @@ public final class TableRegistry implements Tables {
                     name ->
                         catalog.table(name).filter(entry -> open.waits(entry.uuid())).isPresent())
                 .collect(Collectors.toUnmodifiableSet()),
-            before.routes().after(changed, served, open.populating()),
+            before.routes().after(changed, served, open::deferred, open.populating()),
             snapshots.restrictionMoves());
     // Readers come first, so that no insert uses a definition that they lack.
     snapshots.publish(next, changed);
@@ -423,7 +470,7 @@ public final class TableRegistry implements Tables {
     before.routes().sourcesOf(changed).forEach(this::markReplica);
     next.routes().sourcesOf(changed).forEach(this::markReplica);
     objects.lookups().releaseUnused();
-    watches.published(changed, before.tables(), served);
+    watches.published(changed, before, next);
     open.published();
     assert missedNames().isEmpty() : "changes were not published: " + missedNames();
   }
@@ -448,6 +495,7 @@ public final class TableRegistry implements Tables {
     return Stream.concat(
             served.keySet().stream(), following.entries().stream().map(TableEntry::name))
         .distinct()
+        .filter(name -> open.deferred(name).isEmpty() || routes().deferred(name).isEmpty())
         .filter(
             name ->
                 !catalog
@@ -529,7 +577,7 @@ public final class TableRegistry implements Tables {
   /** The materialized views that are to get the new rows of a table, and do not here. */
   private List<String> viewsFedBy(TableName table) {
     return Stream.concat(
-            now().unserved().stream()
+            knownUnserved().stream()
                 .filter(each -> each.fedBy().equals(Optional.of(table)))
                 .map(Unserved::name),
             materializedViewsOf(table).stream()
@@ -557,12 +605,12 @@ public final class TableRegistry implements Tables {
     if (!now.has(database)) {
       throw Catalog.unknownDatabase(database, List.of());
     }
-    return Optional.ofNullable(now.tables().get(full));
+    return now.storage(full);
   }
 
   @Override
   public Optional<ManagedStorage> findAnywhere(TableName name) {
-    return Optional.ofNullable(now().tables().get(Tables.inDefault(name)));
+    return now().storage(Tables.inDefault(name));
   }
 
   // Changes
@@ -648,6 +696,7 @@ public final class TableRegistry implements Tables {
     boolean wasOpen =
         lock.close(
             () -> {
+              retired.addAll(open.closeDeferred());
               view = null;
               retired.addAll(open.named());
               retired.addAll(temporary);

@@ -189,7 +189,7 @@ public record WaitingRows(EngineResources resources, TableRegistry tables) {
 
   /** Sends the spools of some Distributed tables. A file that cannot be sent keeps waiting. */
   void send(Predicate<DistributedStorage> chosen) {
-    for (ManagedStorage table : tables.open()) {
+    for (ManagedStorage table : tables.alreadyOpen()) {
       if (table instanceof DistributedStorage distributed && chosen.test(distributed)) {
         try {
           distributed.sendWaiting();

@@ -53,7 +53,7 @@ public record WriteStatements(
       return;
     }
     awaitCatchUp(List.of(name));
-    if (registry.unservedTables().containsKey(Tables.inDefault(name))) {
+    if (registry.isUnserved(Tables.inDefault(name))) {
       throw registry.missing(Tables.inDefault(name)); // its rows would return when it opens
     }
     if (registry.find(name).isEmpty()) {

@@ -302,7 +302,7 @@ public final class DistributedStorage implements ManagedStorage, DistributedTabl
       return own;
     }
     List<TableDefinition> others =
-        context.tables().open().stream()
+        context.tables().alreadyOpen().stream()
             .filter(
                 one ->
                     !one.equals(this)

@@ -27,6 +27,7 @@ import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Executor;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -50,6 +51,18 @@ public class MergeTreeFactory implements StorageFactory {
               Collectors.toUnmodifiableMap(name -> name, name -> Literal.IntegerLiteral.of(1)));
 
   private static final System.Logger LOG = System.getLogger(MergeTreeFactory.class.getName());
+
+  /** Empty for the engine's workers. */
+  private final Optional<Executor> partOpeners;
+
+  public MergeTreeFactory() {
+    this.partOpeners = Optional.empty();
+  }
+
+  /** A factory whose tables open their parts on other threads than the engine's workers. */
+  public MergeTreeFactory(Executor partOpeners) {
+    this.partOpeners = Optional.of(partOpeners);
+  }
 
   @Override
   public boolean supports(String engine) {
@@ -134,7 +147,13 @@ public class MergeTreeFactory implements StorageFactory {
     boolean readOnly = context.resources().config().readOnly();
     return new MergeTreeStorage(
         new TableState(
-            entry, disks, Optional.empty(), readOnly, context.resources(), context.alters()),
+            entry,
+            disks,
+            Optional.empty(),
+            readOnly,
+            context.resources(),
+            context.alters(),
+            partOpeners.orElse(context.resources().workers())),
         context);
   }
 }

@@ -154,7 +154,7 @@ public final class EngineSnapshot implements AutoCloseable {
     } catch (EngineException e) {
       // A table that is closed and still has its name is no better at a later moment.
       if (e.code() == ErrorCode.ABORTED
-          || !table.storage().equals(snapshots.catalog().tables().get(table.name()))) {
+          || !Optional.of(table.storage()).equals(snapshots.catalog().storage(table.name()))) {
         tooOld = true;
       }
     }

@@ -4,6 +4,7 @@ import io.coppice.base.duty.Cancellation;
 import io.coppice.engine.catalog.CatalogLock;
 import io.coppice.engine.table.HeldTable;
 import io.coppice.engine.version.VersionStore;
+import io.coppice.engine.view.DeferredTable;
 import io.coppice.engine.view.ManagedStorage;
 import io.coppice.engine.view.Routes;
 import io.coppice.engine.view.TableVersion;
@@ -14,7 +15,6 @@ import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -60,8 +60,11 @@ public final class SnapshotSource {
 
   private static Set<ManagedStorage> tables(CatalogVersion of, Collection<TableName> names) {
     return names.stream()
-        .map(of.tables()::get)
-        .filter(Objects::nonNull)
+        .flatMap(
+            name ->
+                Optional.ofNullable(of.opened().get(name))
+                    .or(() -> of.routes().deferred(name).flatMap(DeferredTable::ifOpen))
+                    .stream())
         .collect(Collectors.toCollection(HashSet::new));
   }
 

@@ -150,6 +150,15 @@ public final class TablePublisher {
         });
   }
 
+  /** Lists a table that was opened late. Earlier snapshots see it as it is now. */
+  public void listInAllVersions() {
+    store.atomically(
+        () -> {
+          slot.update(last -> contents(schema));
+          slot.listInAllVersions();
+        });
+  }
+
   /** Treats just these active parts as absent, until a replica has recovered. */
   public void conceal(Set<PartName> parts) {
     store.atomically(

@@ -49,6 +49,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
@@ -186,6 +187,19 @@ public final class TableState {
       EngineResources resources,
       DefinitionStore catalog)
       throws IOException {
+    this(entry, disks, history, readOnly, resources, catalog, resources.workers());
+  }
+
+  /** The same with other threads than the workers to open the parts. */
+  public TableState(
+      TableEntry entry,
+      TableDisks disks,
+      Optional<SchemaHistory> history,
+      boolean readOnly,
+      EngineResources resources,
+      DefinitionStore catalog,
+      Executor partOpeners)
+      throws IOException {
     EngineConfig config = resources.config();
     this.entry = entry;
     this.definition =
@@ -207,7 +221,7 @@ public final class TableState {
                 .fsyncPartDirectory(durability == Durability.DURABLE)
                 .readOnly(readOnly),
             resources.allocator(),
-            resources.workers(),
+            partOpeners,
             config.time(),
             (loaded, total) -> config.loading().loaded(entry.name(), loaded, total));
     this.linkedFiles = new LinkedFiles(parts, disks, config.time());

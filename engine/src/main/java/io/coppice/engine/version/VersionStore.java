@@ -21,24 +21,42 @@ public final class VersionStore {
 
   private final AtomicInteger slots = new AtomicInteger();
   private final AnnouncedChanges announced = new AnnouncedChanges();
-  private volatile Version current = new Version(Collections.nCopies(BUCKETS, Map.of()));
+  private volatile Version current =
+      new Version(Collections.nCopies(BUCKETS, Map.of()), new Latecomer());
 
   // Guarded by the monitor.
   private Version next = current;
   private int depth;
   private final List<Version> pinned = new ArrayList<>();
 
-  /** The values of all listed slots at one moment. Immutable. */
+  /**
+   * A slot whose first value counts for the versions before it. Each version has the empty end of
+   * the chain as it was then, so the values go with the last version that needs them.
+   */
+  private static final class Latecomer {
+    private Slot<?> slot;
+    private Object value;
+
+    /** Null at the empty end. It is written last. */
+    private volatile Latecomer next;
+  }
+
+  /** The values of all listed slots at one moment. They do not change. */
   public static final class Version {
     private final List<Map<Slot<?>, Object>> buckets;
+    private final Latecomer later;
 
-    private Version(List<Map<Slot<?>, Object>> buckets) {
+    private Version(List<Map<Slot<?>, Object>> buckets, Latecomer later) {
       this.buckets = buckets;
+      this.later = later;
     }
 
     /** The value of a slot. One that was not listed, as of a temporary table, gives its latest. */
     public <T> T get(Slot<T> slot) {
       Object value = buckets.get(slot.bucket).get(slot);
+      for (Latecomer one = later; value == null && one.next != null; one = one.next) {
+        value = one.slot == slot ? one.value : null;
+      }
       return value == null ? slot.latest : slot.type.cast(value);
     }
 
@@ -47,7 +65,7 @@ public final class VersionStore {
       bucket.compute(slot, (key, before) -> slot.listed ? slot.latest : null);
       List<Map<Slot<?>, Object>> all = new ArrayList<>(buckets);
       all.set(slot.bucket, bucket);
-      return new Version(all);
+      return new Version(all, later);
     }
   }
 
@@ -89,6 +107,20 @@ public final class VersionStore {
               listed = wanted;
               next = next.with(this);
             }
+          });
+    }
+
+    /** Lists a new slot, and gives its present value to all earlier versions. */
+    public void listInAllVersions() {
+      atomically(
+          () -> {
+            Latecomer end = new Latecomer();
+            Latecomer own = next.later;
+            own.slot = this;
+            own.value = latest;
+            own.next = end;
+            next = new Version(next.buckets, end);
+            list(true);
           });
     }
   }

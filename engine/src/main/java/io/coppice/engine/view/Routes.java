@@ -16,12 +16,14 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -47,6 +49,7 @@ public final class Routes {
 
   // Only the making of routes assigns these. Later routes share most of their nodes.
   private PersistentMap<TableName, TableVersion> served = NameIndex.emptyMap();
+  private PersistentMap<TableName, DeferredTable> deferred = NameIndex.emptyMap();
   private PersistentMap<TableName, TableVersion> dictionaries = NameIndex.emptyMap();
   private NameIndex<UUID> byUuid = NameIndex.BY_UUID;
   private NameIndex<TableName> bySource = NameIndex.BY_NAME;
@@ -64,16 +67,19 @@ public final class Routes {
    * The routes after a change, at a cost that follows the changed names.
    *
    * @param changed the names whose tables have come, gone or been altered
-   * @param tables all that are served now
+   * @param tables all that are served now, without the deferred ones
+   * @param later gives the deferred table that has a name
    * @param populating views that are being populated, each with its inner table. They get the new
    *     rows of their sources, but do not have their names yet
    */
   public Routes after(
       Collection<TableName> changed,
       Map<TableName, ManagedStorage> tables,
+      Function<TableName, Optional<DeferredTable>> later,
       Collection<ManagedStorage> populating) {
     Routes next = new Routes();
     next.served = served;
+    next.deferred = deferred;
     next.dictionaries = dictionaries;
     next.byUuid = byUuid;
     next.bySource = bySource;
@@ -83,7 +89,10 @@ public final class Routes {
     for (Deque<TableName> open = new ArrayDeque<>(changed); !open.isEmpty(); ) {
       TableName name = open.remove();
       if (unfitted.add(name)) {
-        next.put(name, Optional.ofNullable(tables.get(name)).map(ManagedStorage::version));
+        next.put(
+            name,
+            Optional.ofNullable(tables.get(name)).map(ManagedStorage::version),
+            later.apply(name));
         viewsInto(name).forEach(view -> open.add(view.name()));
       }
     }
@@ -91,20 +100,26 @@ public final class Routes {
     return next;
   }
 
-  private void put(TableName name, Optional<TableVersion> now) {
-    Optional<TableVersion> before = served(name);
+  private void put(TableName name, Optional<TableVersion> now, Optional<DeferredTable> later) {
+    Optional<TableVersion> before = Optional.ofNullable(served.get(name));
+    List<UUID> uuidBefore = uuid(name);
+    deferred = later.isPresent() ? deferred.with(name, later.get()) : deferred.without(name);
     served = now.isPresent() ? served.with(name, now.get()) : served.without(name);
     dictionaries =
         now.isPresent() && now.get().storage() instanceof DictionaryStorage
             ? dictionaries.with(name, now.get())
             : dictionaries.without(name);
-    byUuid = byUuid.moved(name, uuid(before), uuid(now));
+    byUuid = byUuid.moved(name, uuidBefore, uuid(name));
     bySource = bySource.moved(name, source(before), source(now));
     byUsed = byUsed.moved(name, used(before), used(now));
   }
 
-  private static List<UUID> uuid(Optional<TableVersion> table) {
-    return table.stream().map(one -> one.entry().uuid()).toList();
+  private List<UUID> uuid(TableName name) {
+    return Optional.ofNullable(served.get(name))
+        .map(TableVersion::entry)
+        .or(() -> deferred(name).map(DeferredTable::entry))
+        .map(entry -> List.of(entry.uuid()))
+        .orElse(List.of());
   }
 
   private static List<TableName> source(Optional<TableVersion> table) {
@@ -121,21 +136,38 @@ public final class Routes {
   private void fit(TableName name, Set<TableName> unfitted) {
     TableVersion version = served.get(name);
     if (unfitted.remove(name) && version != null) {
-      Optional<TableName> target = version.target().filter(served::containsKey);
+      Optional<TableName> target = version.target().filter(one -> served(one).isPresent());
       if (target.isPresent()) {
         fit(target.get(), unfitted);
-        served = served.with(name, version.fittedTo(served.get(target.get()).definition()));
+        served =
+            served.with(name, version.fittedTo(served(target.get()).orElseThrow().definition()));
       }
     }
   }
 
   /** As {@link #find}, without the inner tables of views that are being populated. */
   public Optional<TableVersion> served(TableName name) {
-    return Optional.ofNullable(served.get(name));
+    TableVersion version = served.get(name);
+    return version != null ? Optional.of(version) : deferred(name).flatMap(DeferredTable::open);
+  }
+
+  /** The table of a name, if it was still closed when the routes were made. */
+  public Optional<DeferredTable> deferred(TableName name) {
+    return Optional.ofNullable(deferred.get(name));
+  }
+
+  /** All such tables. The other methods open those that they need. */
+  public Collection<DeferredTable> deferred() {
+    return deferred.values();
+  }
+
+  private Stream<TableVersion> allServed() {
+    return Stream.concat(
+        served.values().stream(), deferred().stream().flatMap(table -> table.open().stream()));
   }
 
   public Optional<TableVersion> find(TableName name) {
-    TableVersion found = served.get(name);
+    TableVersion found = served(name).orElse(null);
     for (TableVersion one : staged) {
       if (one.view().isEmpty() && one.name().equals(name)) {
         found = one;
@@ -152,9 +184,9 @@ public final class Routes {
   /** The version of a table, if it is served. */
   public Optional<TableVersion> ifServed(Storage storage) {
     for (TableName name : byUuid.get(storage.uuid())) {
-      TableVersion version = served.get(name);
-      if (version.storage().equals(storage)) {
-        return Optional.of(version);
+      Optional<TableVersion> version = served(name);
+      if (version.isPresent() && version.get().storage().equals(storage)) {
+        return version;
       }
     }
     return Optional.empty();
@@ -176,7 +208,7 @@ public final class Routes {
 
   /** The sources of the views that have some names, or are being populated. */
   public Stream<TableName> sourcesOf(Collection<TableName> views) {
-    return Stream.concat(views.stream().flatMap(name -> find(name).stream()), staged.stream())
+    return Stream.concat(views.stream().map(served::get).filter(Objects::nonNull), staged.stream())
         .flatMap(view -> view.source().stream());
   }
 
@@ -291,7 +323,7 @@ public final class Routes {
 
   /** Whether a RESTORE of any served table is unfinished. */
   public boolean hasUnfinishedRestore() {
-    return served.values().stream().anyMatch(one -> one.storage().hasUnfinishedRestore());
+    return allServed().anyMatch(one -> one.storage().hasUnfinishedRestore());
   }
 
   private record Needs(Set<ManagedStorage> tables, boolean newTables, boolean definer) {}
@@ -310,7 +342,7 @@ public final class Routes {
         continue;
       }
       if (mayReadAnyTable(one.create())) {
-        served.values().forEach(any -> found.add(any.storage()));
+        allServed().forEach(any -> found.add(any.storage()));
         newTables = true;
         break;
       }
@@ -362,7 +394,7 @@ public final class Routes {
     }
     if (table.storage() instanceof MergeStorage merge) {
       return Stream.concat(
-              served.keySet().stream(),
+              Stream.concat(served.keySet().stream(), deferred.keySet().stream()),
               staged.stream().filter(one -> one.view().isEmpty()).map(TableVersion::name))
           .filter(merge.pattern())
           .toList();

@@ -12,14 +12,23 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Predicate;
 
-/** Finds the open tables of an engine, and the routes of inserts. It takes no lock. Thread-safe. */
+/**
+ * Finds the open tables of an engine, and the routes of inserts. It waits only for the opening of a
+ * {@link DeferredTable}. Thread-safe.
+ */
 public interface Tables {
-  /** The open tables, by database and name; none when the engine is closed. */
+  /** The tables, by database and name; none when the engine is closed. It opens deferred ones. */
   Collection<ManagedStorage> open();
+
+  /** The same in any order, without the plain tables that nobody has opened yet. */
+  Collection<ManagedStorage> alreadyOpen();
 
   List<Storage> storages();
 
   List<Unserved> unserved();
+
+  /** The same without opening a table. It has all such views, but may lack a plain table. */
+  List<Unserved> knownUnserved();
 
   Optional<ManagedStorage> find(TableName name);
 

@@ -417,7 +417,7 @@ public final class ViewDefinitions {
    * @throws EngineException ALTER_OF_COLUMN_IS_FORBIDDEN naming the view
    */
   public void checkAlter(Storage table, List<Alter.Command> commands) {
-    ViewRules.check(table.name(), commands, tables.unserved());
+    ViewRules.check(table.name(), commands, tables.knownUnserved());
     checkTypes(table, commands);
     refuseRemoving(table, commands);
     refuseBreakingReaders(table, commands);
