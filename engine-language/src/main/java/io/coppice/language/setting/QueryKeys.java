@@ -158,7 +158,7 @@ public final class QueryKeys {
           KEYS.flag(
               "split_parts_ranges_into_intersecting_and_non_intersecting_final",
               true,
-              "FINAL does not merge the granules whose keys no other row has.");
+              "FINAL does not merge the rows of a large part whose keys no other row has.");
   public static final SettingKey<Boolean> USE_SKIP_INDEXES =
       KEYS.flag(
           "use_skip_indexes",
