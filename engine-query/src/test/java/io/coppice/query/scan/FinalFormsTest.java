@@ -180,7 +180,8 @@ class FinalFormsTest {
     int place = random.nextInt(parts);
     for (int part = 0; part < parts; part++) {
       if (part == place) {
-        insert(columns, part, "number + 20", rows, random.nextInt(4) > 0);
+        // Unless the insert folds them, two of its rows share a key.
+        insert(columns, part, "number + 20 - (number = 300)", rows, random.nextBoolean());
       } else {
         String n = "if(h %% 4 = 0, 100 + h %% 3, intHash64(h) %% %s)".formatted(rows + 40);
         insert(columns, part, n, 1 + random.nextInt(30), false);

@@ -11,6 +11,8 @@ import java.util.function.Consumer;
 final class Search {
   private static final Set<Threshold> DRAWN =
       EnumSet.of(
+          Threshold.FINAL_LONE_ROWS,
+          Threshold.FINAL_LARGE_PART_TIMES,
           Threshold.MUTATION_SET_BYTES,
           Threshold.BUFFERED_PART_BYTES,
           Threshold.BUSY_COMMITS,

@@ -29,9 +29,11 @@ final class DeferredOpening {
   /** The background leaves the tables alone for so long, because the first statements come then. */
   private static final long QUIET_NANOS = Duration.ofSeconds(1).toNanos();
 
-  /** What a crash or a failed statement leaves in a table's directory, and an opening clears up. */
+  /**
+   * What a crash or a failed statement leaves in a table's directory, and a clean stop does not.
+   */
   private static final Pattern LEFTOVER =
-      Pattern.compile("(tmp[_-]|delete_tmp_|rewritten_|dropped_).*");
+      Pattern.compile("(tmp[_-]|delete_tmp_|rewritten_|dropped_|patch-).*");
 
   private final StorageContext context;
   private final EngineResources resources;
@@ -123,11 +125,10 @@ final class DeferredOpening {
    * Opens a table that has leftovers, before the engine closes. ClickHouse and earlier releases
    * rely on a start and a clean stop to clear them up.
    */
-  void clearUp(DeferredTable table) {
+  void openIfUntidy(DeferredTable table) {
     try {
-      if (table.isUntried()
-          && directory(table.entry()).list("").stream()
-              .anyMatch(file -> LEFTOVER.matcher(file.name()).matches())) {
+      if (directory(table.entry()).list("").stream()
+          .anyMatch(file -> LEFTOVER.matcher(file.name()).matches())) {
         table.open();
       }
     } catch (IOException | RuntimeException e) {

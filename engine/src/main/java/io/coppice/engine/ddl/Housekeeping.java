@@ -89,7 +89,10 @@ public record Housekeeping(
   /** Runs before the engine closes. What fails is left to the next start. */
   public void settleTables() {
     if (!resources.config().readOnly() && resources.keepLock()) {
-      registry.open().forEach(table -> Cleanup.run("settle " + table.name().text(), table::settle));
+      registry.openUntidy();
+      registry
+          .alreadyOpen()
+          .forEach(table -> Cleanup.run("settle " + table.name().text(), table::settle));
     }
   }
 

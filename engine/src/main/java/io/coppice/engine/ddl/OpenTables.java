@@ -153,7 +153,6 @@ public final class OpenTables {
   List<ManagedStorage> closeDeferred() {
     List<ManagedStorage> open = new ArrayList<>();
     for (DeferredTable table : deferred.values()) {
-      deferral.clearUp(table);
       table.close().ifPresent(open::add);
     }
     deferred.clear();

@@ -367,6 +367,11 @@ public final class TableRegistry implements Tables {
     }
   }
 
+  /** Opens the unused tables whose files a clean stop must not leave as they are. */
+  void openUntidy() {
+    untried().forEach(open.deferral()::openIfUntidy);
+  }
+
   /** The moves between disks of the open tables. */
   public List<TableMoves> moves() {
     return alreadyOpen().stream()
