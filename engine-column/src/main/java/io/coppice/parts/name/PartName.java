@@ -238,15 +238,13 @@ public record PartName(
 
   /** Whether the part holds updates of rows in other parts. */
   public boolean patch() {
-    return patchedPartition().isPresent();
+    // "patch-", 32 hex digits, "-"
+    return partition.length() > 39 && partition.startsWith("patch-") && partition.charAt(38) == '-';
   }
 
   /** The partition whose rows a patch part updates; empty if this is no patch part. */
   public Optional<String> patchedPartition() {
-    // "patch-", 32 hex digits, "-"
-    boolean patch =
-        partition.length() > 39 && partition.startsWith("patch-") && partition.charAt(38) == '-';
-    return patch ? Optional.of(partition.substring(39)) : Optional.empty();
+    return patch() ? Optional.of(partition.substring(39)) : Optional.empty();
   }
 
   /** By partition, then blocks, then level and mutation: the order of a list of parts. */

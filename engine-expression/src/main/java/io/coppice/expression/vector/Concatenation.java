@@ -17,7 +17,7 @@ public final class Concatenation {
   private Concatenation() {}
 
   /** The rows [from, to) of values. A constant has any row. */
-  record Range(Values of, int from, int to) {
+  public record Range(Values of, int from, int to) {
     int rows() {
       return to - from;
     }
@@ -49,6 +49,11 @@ public final class Concatenation {
   /** The rows of ranges, one at least. Integers of 64 bits, or of several layouts, are narrowed. */
   static Values narrow(List<Range> ranges) {
     return of(ranges, true);
+  }
+
+  /** The rows of ranges, one at least. */
+  public static Values of(List<Range> ranges) {
+    return of(ranges, false);
   }
 
   /** The rows of ranges, one at least. */

@@ -293,7 +293,7 @@ public final class NumberBuffer {
   /**
    * The integers that the layout can hold with the base. Empty if the base lets them wrap round.
    */
-  private Bounds capacity() {
+  Bounds capacity() {
     return switch (layout) {
       case INT8 -> new Bounds(Byte.MIN_VALUE, Byte.MAX_VALUE);
       case INT16 -> new Bounds(Short.MIN_VALUE, Short.MAX_VALUE);

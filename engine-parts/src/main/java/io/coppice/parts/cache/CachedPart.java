@@ -20,8 +20,12 @@ public final class CachedPart {
   /** Stands for one view of the part in the caches of marks, indexes, frames and conditions. */
   public final class View {
     public boolean isRetired() {
-      return owner.retired;
+      return CachedPart.this.isRetired();
     }
+  }
+
+  boolean isRetired() {
+    return owner.retired;
   }
 
   /** Grows whenever the process retires a part. */

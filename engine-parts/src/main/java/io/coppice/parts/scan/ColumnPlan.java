@@ -36,13 +36,20 @@ record ColumnPlan(
 
   /** Whether the column's values are those of a part's files. */
   boolean isStoredIn(LoadedPart part) {
+    return isStoredBeforePatches(part) && !part.patched(name);
+  }
+
+  /** The same for the rows that no patch has changed. */
+  boolean isStoredBeforePatches(LoadedPart part) {
     if (subcolumn.isPresent()) {
       return subcolumn.get().isStoredIn(part);
     }
-    return virtual.isEmpty()
-        && part.columns().containsKey(name)
-        && computed.filter(Computed::always).isEmpty()
-        && !part.patched(name);
+    return part.holds(name) && !isAlias();
+  }
+
+  /** Whether it is computed, whatever a part or a patch holds under its name. */
+  boolean isAlias() {
+    return computed.filter(Computed::always).isPresent();
   }
 
   /** What a part does not hold but is known of it. */

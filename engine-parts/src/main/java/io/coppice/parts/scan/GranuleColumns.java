@@ -10,6 +10,7 @@ import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.expression.vector.DefaultValues;
 import io.coppice.expression.vector.DictionaryResults;
 import io.coppice.expression.vector.NotInlined;
+import io.coppice.expression.vector.Replacements;
 import io.coppice.expression.vector.ScratchArrays;
 import io.coppice.expression.vector.Selection;
 import io.coppice.language.type.DataType;
@@ -53,10 +54,9 @@ final class GranuleColumns {
 
     private final DictionaryResults results = new DictionaryResults();
 
-    /** These five are of the part that is being read. A column that is not cached has null. */
-    private final Map<String, PatchedColumn> patched = new HashMap<>();
-
+    /** These four are of the part that is being read. A column that is not cached has null. */
     private final Map<String, ColumnDecoder> decoders = new HashMap<>();
+
     private final Map<String, CachedColumn> cached = new HashMap<>();
     private final Map<String, Long> storedBytes = new HashMap<>();
     private final Map<String, Values> constants = new HashMap<>();
@@ -73,8 +73,6 @@ final class GranuleColumns {
     }
 
     void forgetPart() {
-      patched.values().forEach(PatchedColumn::close);
-      patched.clear();
       decoders.values().forEach(ColumnDecoder::close);
       decoders.clear();
       cached.clear();
@@ -114,6 +112,9 @@ final class GranuleColumns {
   /** The columns that the cache has been asked for in vain. */
   private final Set<String> missed = new HashSet<>();
 
+  /** What patches have for the columns that they have been asked about. */
+  private final Map<String, Replacements> patches = new HashMap<>(0);
+
   private record Partial(RowSpans spans, BatchColumn rows) {}
 
   /** The vectors of the reader that it uses. */
@@ -151,9 +152,28 @@ final class GranuleColumns {
     return has(column) || partial.containsKey(column);
   }
 
-  /** Whether the column's values are those of the part's files. */
-  boolean isAsStored(ColumnPlan plan) {
-    return plan.isStoredIn(part.part());
+  /** Whether the column's values in these granules are those of the part's files. */
+  private boolean isAsStored(ColumnPlan plan) throws IOException {
+    return isStored(plan) && patches(plan).isEmpty();
+  }
+
+  /** The same for the rows that no patch has changed. */
+  boolean isStored(ColumnPlan plan) {
+    return plan.isStoredBeforePatches(part.part());
+  }
+
+  /** The values that patches have for these granules. */
+  Replacements patches(ColumnPlan plan) throws IOException {
+    // A column may have become an ALIAS since it was updated.
+    if (!part.part().patched(plan.name()) || plan.isAlias()) {
+      return Replacements.NONE;
+    }
+    Replacements fresh = patches.get(plan.name());
+    if (fresh == null) {
+      fresh = part.patches().read(plan.name(), plan.type(), task.ranges(), memory);
+      patches.put(plan.name(), fresh);
+    }
+    return fresh;
   }
 
   /** All rows of a column. */
@@ -168,11 +188,7 @@ final class GranuleColumns {
         column = cached(plan);
         column = column != null ? column : fromFiles(plan, task);
       }
-      // A column may have become an ALIAS since it was updated.
-      if (part.part().patched(plan.name())
-          && plan.computed().filter(ColumnPlan.Computed::always).isEmpty()) {
-        column = BatchColumn.of(memory.own(patch(plan, column.vector())), rows, memory);
-      }
+      column = patches(plan).applyTo(column, plan.type(), memory);
       read.put(plan.name(), column);
     }
     return column;
@@ -200,12 +216,12 @@ final class GranuleColumns {
     if (hasAny(name)) {
       return !has(name);
     }
-    if (count == 0 || count > rows / 2 || !isAsStored(plan)) {
+    if (count == 0 || count > rows / 2 || !isStored(plan)) {
       return false;
     }
     BatchColumn whole = cached(plan);
     if (whole != null) {
-      read.put(name, whole);
+      read.put(name, patches(plan).applyTo(whole, plan.type(), memory));
       return false;
     }
     boolean skips = part.skipsRows(name, plan.type()) && decoder(plan).decodes();
@@ -215,7 +231,8 @@ final class GranuleColumns {
           skips
               ? decoder(plan).read(spans, memory)
               : fromFiles(plan, new GranuleReader.Task(task.place(), spans.granules()));
-      partial.put(name, new Partial(spans, some));
+      Replacements fresh = patches(plan).moved(spans::find);
+      partial.put(name, new Partial(spans, fresh.applyTo(some, plan.type(), memory)));
     }
     return spans != null;
   }
@@ -330,7 +347,7 @@ final class GranuleColumns {
   /** Whether the part's files have the column with the type that is wanted. */
   boolean isUnconverted(ColumnPlan plan) {
     if (plan.subcolumn().isPresent()) {
-      return isAsStored(plan);
+      return isStored(plan);
     }
     if (!part.holds(plan.name())) {
       return false;
@@ -370,18 +387,16 @@ final class GranuleColumns {
   private Values constant(ColumnPlan plan) throws IOException {
     Values known = kept.constants.get(plan.name());
     if (known == null) {
-      try (FieldVector one =
-          plan.virtual().isPresent()
-              ? plan.virtual().get().value(plan.name(), task.place(), allocator)
-              : Vectors.filled(
-                  plan.type(),
-                  1,
-                  allocator,
-                  to -> Defaults.of(plan.type()).appendAbsent(to, 0, 1))) {
-        if (plan.name().equals(VirtualColumns.ROW_EXISTS) && plan.virtual().isEmpty()) {
-          VirtualColumns.fillWithOnes(one);
+      if (plan.virtual().isPresent()) {
+        known = plan.virtual().get().values(plan.name(), task.place(), allocator);
+      } else if (plan.name().equals(VirtualColumns.ROW_EXISTS)) {
+        known = VirtualColumns.existing();
+      } else {
+        try (FieldVector one =
+            Vectors.filled(
+                plan.type(), 1, allocator, to -> Defaults.of(plan.type()).appendAbsent(to, 0, 1))) {
+          known = ScratchArrays.unlent(() -> ArrowValues.readNarrow(one, plan.type(), 1));
         }
-        known = ScratchArrays.unlent(() -> ArrowValues.readNarrow(one, plan.type(), 1));
       }
       kept.constants.put(plan.name(), known);
     }
@@ -480,7 +495,7 @@ final class GranuleColumns {
   }
 
   private boolean isComputedAlone(ColumnPlan plan) throws IOException {
-    return isComputed(plan) && !isSizes(plan) && !part.part().patched(plan.name());
+    return isComputed(plan) && !isSizes(plan) && patches(plan).isEmpty();
   }
 
   /** Some rows of a column. No other row is computed. */
@@ -518,19 +533,10 @@ final class GranuleColumns {
 
   private boolean isComputed(ColumnPlan plan) {
     if (plan.subcolumn().isPresent()) {
-      return !isAsStored(plan);
+      return !isStored(plan);
     }
     return plan.computed().isPresent()
         && (plan.computed().get().always() || !part.holds(plan.name()));
-  }
-
-  private FieldVector patch(ColumnPlan plan, FieldVector before) throws IOException {
-    PatchedColumn column = kept.patched.get(plan.name());
-    if (column == null) {
-      column = PatchedColumn.read(part.part(), plan.name(), plan.type(), allocator);
-      kept.patched.put(plan.name(), column);
-    }
-    return column.apply(before, task.ranges(), part.part(), allocator);
   }
 
   void close() {
@@ -538,5 +544,6 @@ final class GranuleColumns {
     borrowed.clear();
     read.clear();
     partial.clear();
+    patches.clear();
   }
 }

@@ -474,8 +474,8 @@ final class GranuleReader implements AutoCloseable {
     GranuleColumns batch = new GranuleColumns(part, task, plans, kept, into);
     GranuleColumns rest = batch;
     rowsRead += batch.rows;
-    boolean masked = masking && part.part().masked();
     try {
+      boolean masked = masking && (part.holds(ROW_EXISTS) || !batch.patches(EXISTS).isEmpty());
       int count = batch.rows;
       Selection ofAsked = null;
       Selection ofRest = null;
@@ -551,7 +551,7 @@ final class GranuleReader implements AutoCloseable {
         learned != null ? learned : new SelectorOrder(rows.selectors()).fittedTo(batch.part.part());
     for (int i = 0; learned.movableCount() > 1 && i < learned.movableCount(); i++) {
       ColumnPlan plan = plans.get(learned.get(i).columns().iterator().next());
-      if (!batch.isAsStored(plan) || !batch.isUnconverted(plan)) {
+      if (!batch.isStored(plan) || !batch.isUnconverted(plan)) {
         return new SelectorOrder(rows.selectors());
       }
     }

@@ -33,7 +33,9 @@ import io.coppice.parts.format.PartitionFile;
 import io.coppice.parts.format.SerializationFile;
 import io.coppice.parts.format.TtlFile;
 import io.coppice.parts.name.FileNames;
+import io.coppice.parts.name.PartName;
 import io.coppice.parts.name.StreamName;
+import io.coppice.parts.patch.PatchSources;
 import io.coppice.parts.scan.SharedContents.Content;
 import io.coppice.parts.stream.DirectMemory;
 import io.coppice.parts.table.ArrowMapping;
@@ -44,6 +46,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -53,7 +56,6 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Pattern;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.OutOfMemoryException;
@@ -112,17 +114,27 @@ public final class LoadedPart {
 
   private final PartProjections projections;
 
-  /** Patch parts whose updates this part's rows have yet to get, the oldest first. */
-  private final List<LoadedPart> patches;
+  private final Patching patching;
 
   /** Data files whose hash was found to be right: looked at once, files do not change. */
-  private final Set<String> hashesChecked = ConcurrentHashMap.newKeySet();
+  private final Set<String> hashesChecked;
 
   private final CachedPart.View identity;
   private final CachedPart cached;
 
-  /** Of a patch part; null until it is first read. All views of the part share it. */
-  final AtomicReference<PatchedColumn.RowsByPart> rowsByPart;
+  /** Of use only for a patch part. All views of the part share it. */
+  private final PatchSources sources;
+
+  /**
+   * The updates that the rows have yet to get.
+   *
+   * @param patches the oldest first
+   * @param columns those that they have values of
+   * @param indexes names of the skip indexes over those columns
+   */
+  private record Patching(List<LoadedPart> patches, Set<String> columns, Set<String> indexes) {
+    static final Patching NONE = new Patching(List.of(), Set.of(), Set.of());
+  }
 
   /**
    * A column of a part as its table has it, which was altered since.
@@ -203,8 +215,9 @@ public final class LoadedPart {
     this.kept = new ConcurrentHashMap<>(0);
     this.cached = new CachedPart();
     this.identity = cached.new View();
-    this.rowsByPart = new AtomicReference<>();
-    this.patches = List.of();
+    this.hashesChecked = ConcurrentHashMap.newKeySet();
+    this.sources = new PatchSources();
+    this.patching = Patching.NONE;
     SortedMap<String, Long> present = new TreeMap<>();
     List<Disk.Entry> entries = opened.entries();
     for (Disk.Entry entry : entries) {
@@ -327,7 +340,7 @@ public final class LoadedPart {
 
   /** This part, opened already, under another name of its directory. */
   public LoadedPart at(Disk directory) {
-    return new LoadedPart(this, directory, patches, hiddenIndexes);
+    return new LoadedPart(this, directory, patching, columns, false);
   }
 
   /**
@@ -345,7 +358,7 @@ public final class LoadedPart {
   public LoadedPart without(Set<String> hidden) {
     Map<String, DataType> kept = new LinkedHashMap<>(columns);
     kept.keySet().removeAll(hidden);
-    return new LoadedPart(this, disk, patches, hiddenIndexes, Collections.unmodifiableMap(kept));
+    return new LoadedPart(this, disk, patching, Collections.unmodifiableMap(kept), false);
   }
 
   /**
@@ -355,27 +368,32 @@ public final class LoadedPart {
    * @param withoutIndexes names of skip indexes over columns that these update
    */
   public LoadedPart patched(List<LoadedPart> by, Set<String> withoutIndexes) {
-    Set<String> hidden = new java.util.TreeSet<>(hiddenIndexes);
-    hidden.addAll(withoutIndexes);
-    return new LoadedPart(this, disk, by, hidden);
+    Set<String> updated = new HashSet<>();
+    for (LoadedPart patch : by) {
+      updated.addAll(patch.columns.keySet());
+    }
+    updated.removeAll(VirtualColumns.OF_PATCHES);
+    Patching all = new Patching(List.copyOf(by), updated, Set.copyOf(withoutIndexes));
+    return new LoadedPart(this, disk, all, columns, true);
   }
 
-  private LoadedPart(LoadedPart part, Disk disk, List<LoadedPart> by, Set<String> hidden) {
-    this(part, disk, by, hidden, part.columns);
-  }
-
+  /**
+   * @param readsAlike whether it has the same files and columns, so that caches need not tell the
+   *     two apart
+   */
   private LoadedPart(
       LoadedPart part,
       Disk disk,
-      List<LoadedPart> by,
-      Set<String> hidden,
-      Map<String, DataType> columns) {
-    this.patches = List.copyOf(by);
+      Patching patching,
+      Map<String, DataType> columns,
+      boolean readsAlike) {
+    this.patching = patching;
     this.kept = part.kept;
     this.cached = part.cached;
-    this.identity = cached.new View();
-    this.rowsByPart = part.rowsByPart;
-    this.hiddenIndexes = Set.copyOf(hidden);
+    this.identity = readsAlike ? part.identity : cached.new View();
+    this.hashesChecked = readsAlike ? part.hashesChecked : ConcurrentHashMap.newKeySet();
+    this.sources = part.sources;
+    this.hiddenIndexes = part.hiddenIndexes;
     this.projections = part.projections.at(disk);
     this.seen = part.seen;
     this.name = part.name;
@@ -398,11 +416,12 @@ public final class LoadedPart {
   }
 
   private LoadedPart(LoadedPart part, Map<String, Seen> as, Set<String> withoutIndexes) {
-    this.patches = part.patches;
+    this.patching = part.patching;
     this.kept = part.kept;
     this.cached = part.cached;
     this.identity = cached.new View();
-    this.rowsByPart = part.rowsByPart;
+    this.hashesChecked = ConcurrentHashMap.newKeySet();
+    this.sources = part.sources;
     this.projections = part.projections;
     this.name = part.name;
     this.disk = part.disk;
@@ -1070,7 +1089,8 @@ public final class LoadedPart {
   }
 
   /** How a column that the part holds is stored. */
-  Seen stored(String column) {
+  @Internal
+  public Seen stored(String column) {
     Seen altered = seen.get(column);
     DataType type = columns.get(column);
     return altered != null ? altered : new Seen(column, type, type, Optional.empty());
@@ -1078,14 +1098,40 @@ public final class LoadedPart {
 
   /** Patch parts whose updates the rows have yet to get, the oldest first. */
   public List<LoadedPart> patches() {
-    return patches;
+    return patching.patches;
   }
 
   /** Whether a patch has values of a column. */
   public boolean patched(String column) {
-    return !patches.isEmpty()
-        && !VirtualColumns.OF_PATCHES.contains(column)
-        && patches.stream().anyMatch(patch -> patch.holds(column));
+    return patching.columns.contains(column);
+  }
+
+  /** The columns that are {@link #patched(String)}. */
+  @Internal
+  public Set<String> patchedColumns() {
+    return Collections.unmodifiableSet(patching.columns);
+  }
+
+  /**
+   * For a patch part: the parts that its rows name, with the number of rows for each. Those parts
+   * may have been merged or mutated since. Only the first call may read data.
+   */
+  @Internal
+  public SortedMap<PartName, Long> patchedRowCounts(MarkCache marks, BufferAllocator allocator)
+      throws IOException {
+    return sources.rowCounts(this, marks, allocator);
+  }
+
+  /** For a patch part: false if it updates no row of a part. It reads no data. */
+  @Internal
+  public boolean mayUpdate(PartName part) {
+    return sources.mayUpdate(this, part);
+  }
+
+  /** For a patch part: what is known of the parts that it names. */
+  @Internal
+  public PatchSources sources() {
+    return sources;
   }
 
   /** Whether rows may be marked as deleted. */
@@ -1106,7 +1152,7 @@ public final class LoadedPart {
   /** The names of the projections that it has, without those that a pending ALTER takes away. */
   public List<String> projections() {
     return projections.names().stream()
-        .filter(one -> !hiddenIndexes.contains(projectionDirectory(one)))
+        .filter(one -> !hidesIndex(projectionDirectory(one)))
         .toList();
   }
 
@@ -1126,8 +1172,13 @@ public final class LoadedPart {
     return opened;
   }
 
-  /** Whether a skip index is not to be looked at. */
+  /** Whether a skip index may not fit the rows as they are read. */
   boolean hidesIndex(String index) {
+    return hidesStoredIndex(index) || patching.indexes.contains(index);
+  }
+
+  /** Whether a skip index does not even fit the rows that no patch has changed. */
+  boolean hidesStoredIndex(String index) {
     return hiddenIndexes.contains(index);
   }
 

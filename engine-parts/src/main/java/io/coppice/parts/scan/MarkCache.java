@@ -4,6 +4,7 @@ import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.coppice.base.check.Internal;
 import io.coppice.parts.cache.CachedPart;
+import io.coppice.parts.cache.DerivedCache;
 import io.coppice.parts.compress.Decompressor;
 import io.coppice.parts.format.MarkFile;
 import io.coppice.parts.format.PrimaryIndexFile;
@@ -25,12 +26,20 @@ public final class MarkCache {
   private final Cache<Key, byte[]> indexes;
   private final Cache<Key, SkipIndexFile> skipIndexes;
   private final Cache<Key, TextIndexHeader> textIndexes;
+  private final DerivedCache derived;
 
   /**
    * @param limitBytes most bytes of marks kept, and as many of each kind of index; those used
    *     longest ago go first
    */
   public MarkCache(long limitBytes) {
+    this(limitBytes, DerivedCache.NONE);
+  }
+
+  /** The same, for readers that also share what they derive from parts. */
+  @Internal
+  public MarkCache(long limitBytes, DerivedCache derived) {
+    this.derived = derived;
     this.marks =
         Caffeine.newBuilder()
             .maximumWeight(limitBytes)
@@ -59,6 +68,12 @@ public final class MarkCache {
                     (int) Math.min(Integer.MAX_VALUE, header.weightBytes() + ENTRY_BYTES))
             .executor(Runnable::run)
             .build();
+  }
+
+  /** It has a limit of its own, and is neither weighed nor cleared with this cache. */
+  @Internal
+  public DerivedCache derived() {
+    return derived;
   }
 
   MarkFile get(LoadedPart part, String stem, Decompressor decompressor) throws IOException {
@@ -123,7 +138,7 @@ public final class MarkCache {
   /** As {@link SkipIndexFile#find}. */
   Optional<SkipIndexFile> skipIndex(LoadedPart part, SkipIndex index, Decompressor decompressor)
       throws IOException {
-    if (part.hidesIndex(index.name())) {
+    if (part.hidesStoredIndex(index.name())) {
       return Optional.empty();
     }
     Key key = new Key(part.identity(), index.name() + index.extension());

@@ -3,6 +3,8 @@ package io.coppice.parts.scan;
 import io.coppice.base.disk.ReadableFile;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.Replacements;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.parts.column.Codes;
@@ -22,6 +24,7 @@ import io.coppice.parts.expression.ColumnExpression;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.format.ColumnsFile;
 import io.coppice.parts.format.MarkFile;
+import io.coppice.parts.patch.PatchReader;
 import io.coppice.parts.table.ArrowMapping;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -69,7 +72,7 @@ final class PartCursor implements AutoCloseable {
   private final FrameSource.Counters counters;
   private final Map<String, Column> columns = new HashMap<>();
   private final Map<String, Column> sizes = new HashMap<>();
-  private final Map<String, List<PatchedColumn>> lengths = new HashMap<>();
+  private final PatchReader patches;
   private final List<Column> failed = new ArrayList<>();
   private Optional<FrameSource> compactSource = Optional.empty();
   private Map<String, ColumnPlan> plans = Map.of();
@@ -103,6 +106,7 @@ final class PartCursor implements AutoCloseable {
     this.allocator = allocator;
     this.decompressor = decompressor;
     this.counters = counters;
+    this.patches = new PatchReader(part, marks, allocator);
   }
 
   /** Says which names are those of subcolumns. One is read only if the part stores it. */
@@ -112,6 +116,11 @@ final class PartCursor implements AutoCloseable {
 
   LoadedPart part() {
     return part;
+  }
+
+  /** What the part's patches have. The reads of the cursor do not apply that. */
+  PatchReader patches() {
+    return patches;
   }
 
   /** Whether the part has data of a column, so that it need not be filled in. */
@@ -182,10 +191,20 @@ final class PartCursor implements AutoCloseable {
           Vectors.fillArrays(filled, ((ArrayType) wanted).element(), (ListVector) like, rows);
         }
       }
-      for (PatchedColumn lengths : patchedLengths(column, (ArrayType) wanted)) {
-        FieldVector before = filled;
-        filled = lengths.apply(before, List.of(new GranuleRange(from, to)), part, allocator);
-        before.close();
+      for (Map.Entry<String, DataType> like : patchedSiblings(column).entrySet()) {
+        try (BatchMemory memory = new BatchMemory(allocator)) {
+          Replacements arrays =
+              patches.read(
+                  like.getKey(), like.getValue(), List.of(new GranuleRange(from, to)), memory);
+          if (!arrays.isEmpty()) {
+            ListVector lengths = (ListVector) arrays.vector(like.getValue(), memory);
+            FieldVector fresh = memory.own(filled.getField().createVector(allocator));
+            Vectors.fillArrays(
+                fresh, ((ArrayType) wanted).element(), lengths, lengths.getValueCount());
+            FieldVector before = memory.own(filled);
+            filled = arrays.applyTo(before, fresh, allocator);
+          }
+        }
       }
       Gather.appendRange(filled, 0, rows, vector, at);
     } finally {
@@ -194,30 +213,15 @@ final class PartCursor implements AutoCloseable {
   }
 
   /**
-   * Defaults of a missing array for the rows in which patches have updated its Nested. An update
-   * keeps all arrays of a Nested equally long, so these agree in every row that they share.
+   * The other arrays of a Nested that patches have updated. An update keeps all arrays of a Nested
+   * equally long, so these agree in every row that they share.
    */
-  private List<PatchedColumn> patchedLengths(String column, ArrayType type) throws IOException {
-    if (!lengths.containsKey(column)) {
-      Map<String, DataType> updated = new LinkedHashMap<>();
-      for (LoadedPart patch : part.patches()) {
-        siblings(patch, column).forEach(name -> updated.put(name, patch.columns().get(name)));
-      }
-      List<PatchedColumn> found = new ArrayList<>();
-      try {
-        for (Map.Entry<String, DataType> sibling : updated.entrySet()) {
-          try (PatchedColumn like =
-              PatchedColumn.read(part, sibling.getKey(), sibling.getValue(), allocator)) {
-            found.add(like.asDefaults(column, type, allocator));
-          }
-        }
-      } catch (IOException | RuntimeException e) {
-        found.forEach(PatchedColumn::close);
-        throw e;
-      }
-      lengths.put(column, found);
+  private Map<String, DataType> patchedSiblings(String column) {
+    Map<String, DataType> updated = new LinkedHashMap<>();
+    for (LoadedPart patch : part.patches()) {
+      siblings(patch, column).forEach(name -> updated.put(name, patch.columns().get(name)));
     }
-    return lengths.get(column);
+    return updated;
   }
 
   /** Whether the part or one of its patches has another array of a column's Nested. */
@@ -562,6 +566,7 @@ final class PartCursor implements AutoCloseable {
 
   /** Closes the files of a column. */
   void forget(String column) throws IOException {
+    patches.forget(column);
     Column opened = columns.remove(column);
     if (opened != null && opened.reader.isPresent()) {
       opened.reader.get().close();
@@ -666,8 +671,6 @@ final class PartCursor implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    lengths.values().forEach(all -> all.forEach(PatchedColumn::close));
-    lengths.clear();
     for (Collection<Column> opened : List.of(columns.values(), sizes.values(), failed)) {
       for (Column column : opened) {
         if (column.reader.isPresent()) {

@@ -20,6 +20,7 @@ import io.coppice.parts.format.MinMaxFile;
 import io.coppice.parts.format.PartitionFile;
 import io.coppice.parts.format.PrimaryIndexFile;
 import io.coppice.parts.format.SingleValue;
+import io.coppice.parts.patch.PatchReader;
 import io.coppice.parts.predicate.Comparison;
 import io.coppice.parts.predicate.FilterCompiler;
 import io.coppice.parts.predicate.FilterSimplifier;
@@ -743,10 +744,12 @@ final class PartPruning implements Pruning {
         use.index().kind() == SkipIndex.Kind.MINMAX
             ? byMinMax(in, use, blocks)
             : byBlocks(in, use, blocks, ranges, granularity, ifBroken);
+    BitSet patched = patchedGranules(use, ranges, reading);
     BitSet doubted = new BitSet();
     if (!ifBroken.isEmpty()) {
       ranges.forEach(range -> doubted.set(range.from(), range.to()));
       doubted.and(ifBroken);
+      doubted.andNot(patched);
     }
     BitSet broken =
         new BrokenTexts(types, cache, allocator)
@@ -754,12 +757,25 @@ final class PartPruning implements Pruning {
     List<GranuleRange> kept = new ArrayList<>();
     for (GranuleRange range : ranges) {
       for (int granule = range.from(); granule < range.to(); granule++) {
-        if (may[granule / granularity] || broken.get(granule)) {
+        if (may[granule / granularity] || broken.get(granule) || patched.get(granule)) {
           GranuleRange.append(kept, granule, granule + 1);
         }
       }
     }
     return kept;
+  }
+
+  /** The index knows nothing of the values that patches have. */
+  private BitSet patchedGranules(IndexUse use, List<GranuleRange> ranges, Reading reading)
+      throws IOException {
+    BitSet granules = new BitSet();
+    if (reading.part.hidesIndex(use.index().name())) {
+      PatchReader patches = new PatchReader(reading.part, cache, allocator);
+      for (String column : dependencies.inputs(use.declared().expression())) {
+        patches.addGranules(column, ranges, granules);
+      }
+    }
+    return granules;
   }
 
   /**

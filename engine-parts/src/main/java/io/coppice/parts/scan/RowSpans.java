@@ -73,6 +73,18 @@ final class RowSpans {
     return ranges;
   }
 
+  /** The number of a row of the task among those of the spans; -1 if it lies outside. */
+  int find(int row) {
+    int before = 0;
+    for (Span span : spans) {
+      if (row < span.inTask + span.count) {
+        return row < span.inTask ? -1 : before + row - span.inTask;
+      }
+      before += span.count;
+    }
+    return -1;
+  }
+
   /** Ascending rows of the task, numbered among those of the spans; null if one lies outside. */
   Selection find(Selection wanted) {
     int[] rows = wanted.rows();

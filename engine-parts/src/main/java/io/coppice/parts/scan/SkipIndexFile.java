@@ -39,7 +39,7 @@ public record SkipIndexFile(byte[] bytes, String name) {
   /** Finds and decompresses the index, if the part has it: it may be younger than the part. */
   static Optional<SkipIndexFile> find(LoadedPart part, SkipIndex index, Decompressor decompressor)
       throws IOException {
-    if (part.hidesIndex(index.name())) {
+    if (part.hidesStoredIndex(index.name())) {
       return Optional.empty();
     }
     List<String> names = names(index);

@@ -1,10 +1,16 @@
 package io.coppice.parts.scan;
 
+import io.coppice.base.check.Internal;
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.DefaultValues;
+import io.coppice.expression.vector.Replacements;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.column.DynamicStatistics;
 import io.coppice.parts.column.SharedDictionaries;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.compress.Decompressor;
+import io.coppice.parts.expression.Values;
 import io.coppice.parts.table.ArrowMapping;
 import java.io.IOException;
 import java.util.HashMap;
@@ -27,22 +33,23 @@ public final class StoredColumns implements AutoCloseable {
   private final Decompressor decompressor;
   private final PartCursor cursor;
   private final ColumnsAhead ahead;
-  private final Map<String, PatchedColumn> patches = new HashMap<>();
+  private final Map<ColumnPlan, ColumnDecoder> decoders = new HashMap<>();
 
   /** Opens a part's columns; the part is borrowed. */
   public StoredColumns(LoadedPart part, BufferAllocator allocator) {
+    this(part, new MarkCache(MARKS_BYTES), allocator);
+  }
+
+  /** The same with a cache that other readers share. */
+  @Internal
+  public StoredColumns(LoadedPart part, MarkCache marks, BufferAllocator allocator) {
     this.part = part;
     this.ahead = new ColumnsAhead(part);
     this.allocator = allocator;
     this.decompressor = new Decompressor(allocator);
     this.cursor =
         new PartCursor(
-            part,
-            new MarkCache(MARKS_BYTES),
-            FrameCache.NONE,
-            allocator,
-            decompressor,
-            new FrameSource.Counters());
+            part, marks, FrameCache.NONE, allocator, decompressor, new FrameSource.Counters());
   }
 
   /** The values of granules [from, to) of a column that the part holds; the caller closes them. */
@@ -55,6 +62,36 @@ public final class StoredColumns implements AutoCloseable {
    * another type, defaults of the type if the part lacks it. The caller closes them.
    */
   public FieldVector read(String column, DataType type, int from, int to) throws IOException {
+    return patched(column, type, from, to, unpatched(column, type, from, to));
+  }
+
+  /** As {@link #read(String, DataType, int, int)}, on the heap and until the memory is released. */
+  @Internal
+  public Values values(String column, DataType type, int from, int to, BatchMemory memory)
+      throws IOException {
+    GranuleReader.Task task =
+        new GranuleReader.Task(
+            new VirtualColumns.Place(part, 0, 0), List.of(new GranuleRange(from, to)));
+    BatchColumn stored;
+    if (task.rows() == 0) {
+      return DefaultValues.empty(type);
+    } else if (column.equals(VirtualColumns.ROW_EXISTS) && !part.holds(column)) {
+      stored = BatchColumn.repeating(VirtualColumns.existing(), type, task.rows(), memory);
+    } else if (cursor.decodes(column, type)) {
+      ahead.reading(column, from);
+      stored =
+          decoders
+              .computeIfAbsent(
+                  ColumnPlan.stored(column, type), plan -> new ColumnDecoder(cursor, plan))
+              .read(task, memory, allocator);
+    } else {
+      stored = BatchColumn.of(memory.own(unpatched(column, type, from, to)), task.rows(), memory);
+    }
+    Replacements fresh = cursor.patches().read(column, type, task.ranges(), memory);
+    return fresh.applyTo(stored, type, memory).values(type);
+  }
+
+  private FieldVector unpatched(String column, DataType type, int from, int to) throws IOException {
     FieldVector vector = ArrowMapping.field(column, type).createVector(allocator);
     boolean read = false;
     try {
@@ -70,7 +107,7 @@ public final class StoredColumns implements AutoCloseable {
         vector.close();
       }
     }
-    return patched(column, type, from, to, vector);
+    return vector;
   }
 
   /**
@@ -84,13 +121,17 @@ public final class StoredColumns implements AutoCloseable {
     if (!part.patched(column)) {
       return values;
     }
-    try (values) {
-      PatchedColumn patch = patches.get(column);
-      if (patch == null) {
-        patch = PatchedColumn.read(part, column, type, allocator);
-        patches.put(column, patch);
+    try (BatchMemory memory = new BatchMemory(allocator)) {
+      Replacements fresh;
+      try {
+        fresh = cursor.patches().read(column, type, List.of(new GranuleRange(from, to)), memory);
+      } catch (IOException | RuntimeException | Error e) {
+        values.close();
+        throw e;
       }
-      return patch.apply(values, List.of(new GranuleRange(from, to)), part, allocator);
+      return fresh.isEmpty()
+          ? values
+          : fresh.applyTo(memory.own(values), fresh.vector(type, memory), allocator);
     }
   }
 
@@ -106,10 +147,6 @@ public final class StoredColumns implements AutoCloseable {
 
   /** Closes the files of a column, which is not read any more for now. */
   public void forget(String column) throws IOException {
-    PatchedColumn patch = patches.remove(column);
-    if (patch != null) {
-      patch.close();
-    }
     ahead.forget(column);
     cursor.forget(column);
   }
@@ -117,8 +154,8 @@ public final class StoredColumns implements AutoCloseable {
   @Override
   public void close() throws IOException {
     ahead.close();
-    patches.values().forEach(PatchedColumn::close);
-    patches.clear();
+    decoders.values().forEach(ColumnDecoder::close);
+    decoders.clear();
     try {
       cursor.close();
     } finally {

@@ -1,11 +1,16 @@
 package io.coppice.parts.scan;
 
+import io.coppice.base.check.Internal;
 import io.coppice.base.error.EngineException;
+import io.coppice.expression.vector.ArrowValues;
 import io.coppice.expression.vector.NumberBuffer;
+import io.coppice.expression.vector.ResultVectors;
+import io.coppice.expression.vector.ScratchArrays;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Column.DefaultKind;
+import io.coppice.language.text.ByteText;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.LowCardinalityType;
 import io.coppice.language.type.DataType.TupleType;
@@ -54,17 +59,20 @@ public final class VirtualColumns {
   /** Those that parts may hold, in the order in which they do. */
   private static final List<String> STORED = List.of(ROW_EXISTS, BLOCK_NUMBER, BLOCK_OFFSET);
 
-  static final String PART = "_part";
+  @Internal public static final String PART = "_part";
   static final String PARTITION_ID = "_partition_id";
   static final String PARTITION_VALUE = "_partition_value";
-  static final String PART_OFFSET = "_part_offset";
+  @Internal public static final String PART_OFFSET = "_part_offset";
+  @Internal public static final String DATA_VERSION = "_part_data_version";
   static final String GRANULE_OFFSET = "_part_granule_offset";
 
   /** Those by which patch parts name rows: they update no column of that name. */
   static final Set<String> OF_PATCHES =
-      Set.of(PART, PART_OFFSET, "_part_data_version", BLOCK_NUMBER, BLOCK_OFFSET);
+      Set.of(PART, PART_OFFSET, DATA_VERSION, BLOCK_NUMBER, BLOCK_OFFSET);
 
-  private static final DataType NAME = new LowCardinalityType(PlainType.STRING);
+  /** The type of those that are names. */
+  @Internal public static final DataType NAME = new LowCardinalityType(PlainType.STRING);
+
   private static final Set<String> OF_ROWS = Set.of(PART_OFFSET, GRANULE_OFFSET, BLOCK_OFFSET);
 
   static final Function<LoadedPart, String> ON_DEFAULT_DISK = part -> "default";
@@ -93,7 +101,7 @@ public final class VirtualColumns {
     types.put("_sample_factor", PlainType.FLOAT64);
     types.put(PART_OFFSET, PlainType.UINT64);
     types.put(GRANULE_OFFSET, PlainType.UINT64);
-    types.put("_part_data_version", PlainType.UINT64);
+    types.put(DATA_VERSION, PlainType.UINT64);
     types.put(ROW_EXISTS, PlainType.UINT8);
     types.put("_disk_name", NAME);
     types.put("_table", NAME);
@@ -129,6 +137,16 @@ public final class VirtualColumns {
     names.stream().filter(name -> !STORED.contains(name)).forEach(ordered::add);
     STORED.stream().filter(names::contains).forEach(ordered::add);
     return List.copyOf(ordered);
+  }
+
+  /** One row of {@link #ROW_EXISTS} that is there. */
+  static Values existing() {
+    return ScratchArrays.unlent(
+        () ->
+            new Values.Longs(
+                NumberBuffer.of(new long[] {1}, false)
+                    .first(1, NumberBuffer.layoutOf(PlainType.UINT8)),
+                null));
   }
 
   /** Says of all rows that they are there. */
@@ -205,37 +223,65 @@ public final class VirtualColumns {
 
   /** The one value of a part, in a vector that the caller closes. */
   FieldVector value(String name, Place place, BufferAllocator allocator) throws IOException {
-    LoadedPart part = place.part();
     if (name.equals(PARTITION_VALUE)) {
-      return partitionValue(part, allocator);
+      return partitionValue(place.part(), allocator);
     }
-    String text =
-        switch (name) {
-          case PART -> part.name();
-          case PARTITION_ID -> PartName.parseAny(part.name()).partition();
-          case "_part_index" -> Integer.toString(place.index());
-          case "_part_starting_offset" -> Long.toString(place.startingRow());
-          case "_part_uuid" -> uuid(part).toString();
-          case "_sample_factor", ROW_EXISTS -> "1";
-          case "_disk_name" -> disks.apply(part);
-          case "_table" -> table.name();
-          case "_database" -> database;
-          case BLOCK_NUMBER -> Long.toString(PartName.parseAny(part.name()).minBlock());
-          case "_part_data_version" -> {
-            PartName parsed = PartName.parseAny(part.name());
-            yield Long.toString(parsed.mutation() > 0 ? parsed.mutation() : parsed.minBlock());
-          }
-          default -> throw new AssertionError("virtual column " + name);
-        };
+    if (name.equals("_part_uuid")) {
+      return uuid(place.part(), allocator);
+    }
+    Values one = values(name, place, allocator);
+    FieldVector vector = ArrowMapping.field(name, types.get(name)).createVector(allocator);
+    try {
+      ResultVectors.write(one, types.get(name), vector, 1);
+      return vector;
+    } catch (RuntimeException | Error e) {
+      vector.close();
+      throw e;
+    }
+  }
+
+  /** The one value of a part, in arrays of its own. */
+  Values values(String name, Place place, BufferAllocator allocator) throws IOException {
+    LoadedPart part = place.part();
+    return switch (name) {
+      case PART -> text(part.name());
+      case PARTITION_ID -> text(PartName.parseAny(part.name()).partition());
+      case "_part_index" -> number(place.index());
+      case "_part_starting_offset" -> number(place.startingRow());
+      case "_sample_factor" -> new Values.Doubles(new double[] {1}, false, null);
+      case ROW_EXISTS -> existing();
+      case "_disk_name" -> text(disks.apply(part));
+      case "_table" -> text(table.name());
+      case "_database" -> text(database);
+      case BLOCK_NUMBER -> number(PartName.parseAny(part.name()).minBlock());
+      case DATA_VERSION -> number(PartName.parseAny(part.name()).dataVersion());
+      case PARTITION_VALUE, "_part_uuid" -> {
+        try (FieldVector one = value(name, place, allocator)) {
+          yield ScratchArrays.unlent(() -> ArrowValues.readNarrow(one, types.get(name), 1));
+        }
+      }
+      default -> throw new AssertionError("virtual column " + name);
+    };
+  }
+
+  private static Values number(long value) {
+    return new Values.Longs(new long[] {value});
+  }
+
+  private static Values text(String value) {
+    return ScratchArrays.unlent(() -> Values.Strings.constant(ByteText.bytes(value)).full(1));
+  }
+
+  private static FieldVector uuid(LoadedPart part, BufferAllocator allocator) throws IOException {
     Expression value =
         FunctionCall.of(
             "CAST",
-            new Literal.StringLiteral(text),
-            new Literal.StringLiteral(types.get(name).text()));
+            new Literal.StringLiteral(uuid(part).toString()),
+            new Literal.StringLiteral(PlainType.UUID.text()));
     try (VectorSchemaRoot one = new VectorSchemaRoot(List.of(), List.of(), 1)) {
       return ExpressionCompiler.of(Map.of())
           .compile(value)
-          .evaluate(one, ArrowMapping.field(name, types.get(name)), allocator);
+          .evaluate(one, ArrowMapping.field("_part_uuid", PlainType.UUID), allocator);
     }
   }
 

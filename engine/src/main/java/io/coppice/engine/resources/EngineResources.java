@@ -32,6 +32,7 @@ import io.coppice.engine.store.RestoreList;
 import io.coppice.engine.version.VersionStore;
 import io.coppice.parts.cache.CacheFiller;
 import io.coppice.parts.cache.ColumnCache;
+import io.coppice.parts.cache.DerivedCache;
 import io.coppice.parts.scan.ConditionCache;
 import io.coppice.parts.scan.FrameCache;
 import io.coppice.parts.scan.MarkCache;
@@ -60,6 +61,7 @@ import org.apache.arrow.memory.BufferAllocator;
 /** The memory, threads, caches and directory lock that an engine's tables share. Thread-safe. */
 public final class EngineResources {
   private static final long MARK_CACHE_BYTES = Math.min(64L << 20, Heap.budgetBytes() / 8);
+  private static final long DERIVED_CACHE_BYTES = Math.min(1L << 30, Heap.budgetBytes() / 3);
   private static final long FRAME_CACHE_BYTES = Math.min(128L << 20, Heap.budgetBytes() / 16);
 
   /** The default limit of the cache of columns. */
@@ -89,7 +91,8 @@ public final class EngineResources {
   private final BufferAllocator allocator;
   private final BufferAllocator backgroundAllocator;
   private final BufferPool pool;
-  private final MarkCache marks = new MarkCache(MARK_CACHE_BYTES);
+  private final DerivedCache derived = new DerivedCache(DERIVED_CACHE_BYTES);
+  private final MarkCache marks = new MarkCache(MARK_CACHE_BYTES, derived);
   private final FrameCache frames = new FrameCache(FRAME_CACHE_BYTES);
   private final ConditionCache conditions = new ConditionCache(FRAME_CACHE_BYTES / 4);
   private final IndexCaches indexCaches = new IndexCaches(marks, frames, conditions);
@@ -230,6 +233,7 @@ public final class EngineResources {
     distribution = distributing.apply(this);
     Heap.add(columns);
     Heap.add(indexCaches);
+    Heap.add(derived); // last, so that the others give way first
   }
 
   private static Thread thread(Runnable task, String name) {
@@ -352,6 +356,7 @@ public final class EngineResources {
   public void ageBuffers() {
     pool.age();
     indexCaches.age();
+    derived.dropRetired();
   }
 
   public Periodic housekeeping() {
@@ -454,6 +459,8 @@ public final class EngineResources {
     limitHeap(0);
     Heap.remove(columns);
     Heap.remove(indexCaches);
+    Heap.remove(derived);
+    derived.clear();
     columns.setLimitBytes(0);
     distribution.close();
     replication.ifPresent(Replication::close);

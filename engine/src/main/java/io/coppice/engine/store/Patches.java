@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.stream.LongStream;
 
 /**
@@ -22,6 +22,9 @@ import java.util.stream.LongStream;
  * mutations write them into the part, whose version is theirs then. Stateless.
  */
 public final class Patches {
+  private static final Comparator<Part> OLDEST_FIRST =
+      Comparator.comparingLong(patch -> patch.name().dataVersion());
+
   private Patches() {}
 
   /** The patch parts among some parts, so that {@link #of} need not look at all for each. */
@@ -42,6 +45,7 @@ public final class Patches {
                 patch.name().patchedPartition().orElseThrow(), any -> new ArrayList<>())
             .add(patch);
       }
+      byPartition.values().forEach(patches -> patches.sort(OLDEST_FIRST));
     }
 
     @Override
@@ -62,17 +66,22 @@ public final class Patches {
    */
   public static List<Part> of(PartName part, Collection<Part> active, long before) {
     List<Part> patches = new ArrayList<>();
-    Collection<Part> near =
-        active instanceof Indexed indexed
-            ? indexed.byPartition.getOrDefault(part.partition(), List.of())
-            : active;
-    for (Part other : near) {
+    if (active instanceof Indexed indexed) {
+      for (Part patch : indexed.byPartition.getOrDefault(part.partition(), List.of())) {
+        long version = patch.name().dataVersion();
+        if (version > part.dataVersion() && version < before) {
+          patches.add(patch);
+        }
+      }
+      return patches;
+    }
+    for (Part other : active) {
       PartName name = other.name();
       if (name.dataVersion() < before && pending(name, part)) {
         patches.add(other);
       }
     }
-    patches.sort(Comparator.comparing(patch -> patch.name().dataVersion()));
+    patches.sort(OLDEST_FIRST);
     return patches;
   }
 
@@ -113,27 +122,49 @@ public final class Patches {
 
   /** Whether a part has yet to get a patch, and may have rows that it names. */
   public static boolean isNeeded(Part patch, Part part) {
-    try {
-      LoadedPart p = patch.loaded().orElseThrow();
-      return pending(patch.name(), part.name())
-          && io.coppice.parts.format.SourcePartsFile.read(
-                  p.readAll("source_parts.dat", 1 << 26), "x")
-              .sources()
-              .stream()
-              .anyMatch(s -> !PartName.parse(s.part()).disjoint(part.name()));
-    } catch (java.io.IOException e) {
-      return true;
-    }
+    return pending(patch.name(), part.name())
+        && patch.loaded().orElseThrow().mayUpdate(part.name());
   }
 
-  /** A part as it reads with patches. */
+  /** A part as it reads with patches. Those that name none of its rows are left out. */
   public static LoadedPart patched(
       LoadedPart part, List<LoadedPart> patches, TableDefinition table) {
+    return patched(part, patches, patch -> patch, patch -> patch, table);
+  }
+
+  /**
+   * The same for patch parts that are still as they are stored.
+   *
+   * @param seen gives a patch as it reads under the definition
+   */
+  public static LoadedPart patched(
+      LoadedPart part, List<Part> patches, Function<Part, LoadedPart> seen, TableDefinition table) {
+    return patched(part, patches, patch -> patch.loaded().orElseThrow(), seen, table);
+  }
+
+  private static <T> LoadedPart patched(
+      LoadedPart part,
+      List<T> patches,
+      Function<T, LoadedPart> stored,
+      Function<T, LoadedPart> seen,
+      TableDefinition table) {
     if (patches.isEmpty()) {
       return part;
     }
-    Set<String> updated = new TreeSet<>();
-    patches.forEach(patch -> updated.addAll(patch.columns().keySet()));
-    return part.patched(patches, TableDependencies.of(table).indexesOver(updated, part::holds));
+    PartName name = PartName.parseAny(part.name());
+    List<LoadedPart> own = new ArrayList<>();
+    for (T patch : patches) {
+      if (stored.apply(patch).mayUpdate(name)) {
+        own.add(seen.apply(patch));
+      }
+    }
+    if (own.isEmpty()) {
+      return part;
+    }
+    LoadedPart patched = part.patched(own, Set.of());
+    return table.indexes().isEmpty()
+        ? patched
+        : part.patched(
+            own, TableDependencies.of(table).indexesOver(patched.patchedColumns(), part::holds));
   }
 }

@@ -147,7 +147,7 @@ public final class HeldTable implements AutoCloseable {
   /** The rows that a scan would give; empty if only a scan can tell. */
   public OptionalLong rowCount() {
     return !isComplete()
-            || parts().stream()
+            || parts.stream()
                 .anyMatch(part -> part.loaded().orElseThrow().holds(VirtualColumns.ROW_EXISTS))
         ? OptionalLong.empty()
         : OptionalLong.of(storedRows());
@@ -185,17 +185,22 @@ public final class HeldTable implements AutoCloseable {
     requireComplete();
     List<LoadedPart> loaded = new ArrayList<>();
     List<Part> allPatches = Patches.among(parts);
-    TableState owner = table; // a part keeps its callback, which must not keep the other parts
     for (Part part : parts) {
       if (!part.name().patch()
           && part.loaded().orElseThrow().rowCount() > 0
           && wanted.test(part.name())) {
-        LoadedPart read = schema.seen(part, Patches.of(part.name(), allPatches, Long.MAX_VALUE));
-        read.onDamage(() -> owner.hooks().damaged(part.name()));
-        loaded.add(read);
+        loaded.add(toScan(part, allPatches));
       }
     }
     return new Scan.Source.Held(loaded, use()::run);
+  }
+
+  /** A part as it reads. Damage that is found in it is reported to the table. */
+  LoadedPart toScan(Part part, List<Part> allPatches) {
+    TableState owner = table; // a part keeps its callback, which must not keep the other parts
+    LoadedPart read = schema.seen(part, Patches.of(part.name(), allPatches, Long.MAX_VALUE));
+    read.onDamage(() -> owner.hooks().damaged(part.name()));
+    return read;
   }
 
   /** Keeps the files until the result is run; empty if it does not have that very part. */

@@ -165,7 +165,7 @@ public final class TableState {
       if (history.isPresent()) {
         return shape().seen(part, patches);
       }
-      return Patches.patched(seen(part), patches.stream().map(this::seen).toList(), definition);
+      return Patches.patched(seen(part), patches, this::seen, definition);
     }
 
     /** A part of a plain table as it reads without patches. */
