@@ -98,3 +98,12 @@ SELECT day, v FROM daily
 TRUNCATE TABLE daily
 SELECT count() FROM daily
 DROP TABLE daily
+CREATE TABLE keyed (id UInt32, v Int64, s String, CONSTRAINT coppice_unique_primary_key ASSUME 1) ENGINE = MergeTree ORDER BY id SETTINGS index_granularity = 8, enable_block_number_column = 1, enable_block_offset_column = 1
+INSERT INTO keyed SELECT id, few, s FROM made WHERE id < 300 AND id % 2 = 0
+INSERT INTO keyed SELECT id, few, s FROM made WHERE id < 300 AND id % 2 = 1
+UPDATE keyed SET v = id * 1000, s = 'new' WHERE id % 7 = 0
+DELETE FROM keyed WHERE id % 11 = 0 SETTINGS lightweight_delete_mode = 'lightweight_update_force'
+INSERT INTO keyed SELECT id, -1, s FROM made WHERE id < 300 AND id % 22 = 0
+SELECT * FROM keyed
+SELECT * FROM keyed WHERE id IN (14, 22, 33, 203)
+DROP TABLE keyed

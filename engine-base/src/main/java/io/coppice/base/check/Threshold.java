@@ -108,6 +108,14 @@ public enum Threshold {
   /** A file of this size uses the cache of frames. Smaller parts are soon merged. */
   CACHE_FRAME_FILE_BYTES(1 << 20, 1, 256),
 
+  // Unique keys
+
+  /** A part with more rows keeps filters of its keys in memory, instead of the keys. */
+  UNIQUE_KEPT_ROWS(256, 0, 16),
+
+  /** The most keys of a new part that are looked for at once, unless one granule has more. */
+  UNIQUE_SOUGHT_ROWS(1 << 16, 1, 64),
+
   // Vectors and dictionaries
 
   /** An array of this length is lent, and the next batch uses it again. */
