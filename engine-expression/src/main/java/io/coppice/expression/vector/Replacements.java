@@ -97,12 +97,44 @@ public final class Replacements {
     } else {
       all = NumberBuffer.forBounds(old.bounds().union(fresh.bounds()), old.size);
     }
-    NumberWidths.copy(old, 0, all, 0, old.size);
+    copy(old, all);
     long[] numbers = fresh.asLongs();
     for (int i = 0; i < fresh.size; i++) {
       all.set(rows[i], numbers[i]);
     }
     return all;
+  }
+
+  /** A new least value mostly changes only the base of narrow numbers. */
+  private static void copy(NumberBuffer old, NumberBuffer to) {
+    int shift = (int) (old.base - to.base);
+    if (shift != 0 && old.bytes != null && to.bytes != null) {
+      add(old.bytes, (byte) shift, to.bytes, old.size);
+    } else if (shift != 0 && old.shorts != null && to.shorts != null) {
+      add(old.shorts, (short) shift, to.shorts, old.size);
+    } else if (shift != 0 && old.ints != null && to.ints != null) {
+      add(old.ints, shift, to.ints, old.size);
+    } else {
+      NumberWidths.copy(old, 0, to, 0, old.size);
+    }
+  }
+
+  private static void add(byte[] from, byte shift, byte[] to, int count) {
+    for (int i = 0; i < count; i++) {
+      to[i] = (byte) (from[i] + shift);
+    }
+  }
+
+  private static void add(short[] from, short shift, short[] to, int count) {
+    for (int i = 0; i < count; i++) {
+      to[i] = (short) (from[i] + shift);
+    }
+  }
+
+  private static void add(int[] from, int shift, int[] to, int count) {
+    for (int i = 0; i < count; i++) {
+      to[i] = from[i] + shift;
+    }
   }
 
   private NumberBuffer floats(NumberBuffer old, NumberBuffer fresh) {

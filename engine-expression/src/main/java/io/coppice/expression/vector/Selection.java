@@ -1,5 +1,6 @@
 package io.coppice.expression.vector;
 
+import io.coppice.base.bytes.Memory;
 import java.util.IdentityHashMap;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -11,6 +12,8 @@ import java.util.stream.IntStream;
 public final class Selection {
   /** The numbers of the rows of a usual batch. Never changed. */
   private static final int[] FIRST_ROWS = IntStream.range(0, 1 << 14).toArray();
+
+  private static final long EIGHT_ONES = 0x0101010101010101L;
 
   private final int[] rows;
   private final int count;
@@ -51,6 +54,36 @@ public final class Selection {
       rows[row] = row;
     }
     return rows;
+  }
+
+  /**
+   * Keeps those of some ascending rows whose number is not 0, and returns how many they are. It is
+   * made for masks, which are mostly 1.
+   */
+  public static int keepNonZero(NumberBuffer mask, int[] rows, int count) {
+    return count == mask.size && mask.bytes != null && mask.base == 0
+        ? listNonZero(mask.bytes, rows, count)
+        : NumberTests.between(mask, 0L, 0L, true, rows, count);
+  }
+
+  /** The array has the numbers of all rows, so a stretch of ones is moved as a whole. */
+  private static int listNonZero(byte[] mask, int[] rows, int count) {
+    int kept = 0;
+    for (int row = 0; row < count; ) {
+      int from = row;
+      while (row <= count - Long.BYTES && Memory.getLong(mask, row) == EIGHT_ONES) {
+        row += Long.BYTES;
+      }
+      if (row > from) {
+        System.arraycopy(rows, from, rows, kept, row - from);
+        kept += row - from;
+      }
+      for (int end = Math.min(count, row + Long.BYTES); row < end; row++) {
+        rows[kept] = row;
+        kept += -(mask[row] & 0xFF) >>> 31;
+      }
+    }
+    return kept;
   }
 
   /** The numbers of the rows. The array may be longer than {@link #count}. */

@@ -1,7 +1,7 @@
 /**
- * The cache of columns that scans have decoded. It uses the vector form of {@code
- * io.coppice.expression.vector}, and knows nothing of files. Start at {@link
- * io.coppice.parts.cache.ColumnCache}.
+ * The caches of columns that scans have decoded, and of what readers derive from parts. They use
+ * the vector form of {@code io.coppice.expression.vector}, and know nothing of files. Start at
+ * {@link io.coppice.parts.cache.ColumnCache}.
  *
  * <p>Internal package.
  */

@@ -64,6 +64,24 @@ public final class PatchReader {
     this.allocator = allocator;
   }
 
+  /** Whether a column has new values in some granules. No value is read. */
+  public boolean changes(String name, List<GranuleRange> ranges) throws IOException {
+    for (Column column : columns(name)) {
+      for (GranuleRange range : ranges) {
+        int from = column.rows.countBefore(part.granuleStart(range.from()));
+        if (column.rows.isBefore(from, part.granuleStart(range.to()))) {
+          return true;
+        }
+      }
+    }
+    return false;
+  }
+
+  /** The patches that have values of a column for the part, the oldest first. */
+  public List<LoadedPart> patchesOf(String name) throws IOException {
+    return columns(name).stream().map(column -> column.patch).toList();
+  }
+
   /**
    * The new values of a column, for rows that are numbered among those of some granules. They are
    * valid until the memory is released.
@@ -79,7 +97,7 @@ public final class PatchReader {
       long end = part.granuleStart(range.to());
       for (Column column : columns(name)) {
         int from = column.rows.countBefore(start);
-        if (from < column.rows.offsets.length && column.rows.offsets[from] < end) {
+        if (column.rows.isBefore(from, end)) {
           int to = column.rows.countBefore(end);
           slices.add(new Slice(column.rows, from, to, rowCount - start));
           values.add(new Concatenation.Range(values(column, name, type), from, to));
@@ -136,12 +154,11 @@ public final class PatchReader {
   public void addGranules(String name, List<GranuleRange> among, BitSet granules)
       throws IOException {
     for (Column column : columns(name)) {
-      long[] offsets = column.rows.offsets;
       for (GranuleRange range : among) {
         long end = part.granuleStart(range.to());
         int at = column.rows.countBefore(part.granuleStart(range.from()));
-        while (at < offsets.length && offsets[at] < end) {
-          int granule = part.granuleOf(offsets[at]);
+        while (column.rows.isBefore(at, end)) {
+          int granule = part.granuleOf(column.rows.offsets[at]);
           granules.set(granule);
           at = column.rows.countBefore(part.granuleStart(granule + 1));
         }
@@ -154,7 +171,6 @@ public final class PatchReader {
     columns.remove(name);
   }
 
-  /** The patches that have values of a column for the part, the oldest first. */
   private List<Column> columns(String name) throws IOException {
     List<Column> found = part.patched(name) ? columns.get(name) : List.of();
     if (found == null) {

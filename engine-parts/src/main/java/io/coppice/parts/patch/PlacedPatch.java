@@ -43,6 +43,11 @@ final class PlacedPatch {
     return found >= 0 ? found : -found - 1;
   }
 
+  /** Whether there is a row with this number, and it lies before an offset. */
+  boolean isBefore(int row, long offset) {
+    return row < offsets.length && offsets[row] < offset;
+  }
+
   /** Reads the rows' new values from the patch, into arrays of their own. */
   Values read(StoredColumns patch, String column, DataType type, BufferAllocator allocator)
       throws IOException {

@@ -22,7 +22,7 @@ import org.apache.arrow.vector.util.OversizedAllocationException;
 
 /**
  * Reads a stored column of one part through the {@link ColumnCache}. The cache has whole segments,
- * as the part's files have them. Confined to one thread.
+ * as the part's files have them or as its patches make them. Confined to one thread.
  */
 final class CachedColumn {
 

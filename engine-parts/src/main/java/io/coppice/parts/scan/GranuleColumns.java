@@ -15,6 +15,7 @@ import io.coppice.expression.vector.ScratchArrays;
 import io.coppice.expression.vector.Selection;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
+import io.coppice.parts.cache.CachedPart;
 import io.coppice.parts.cache.ColumnCache;
 import io.coppice.parts.column.Defaults;
 import io.coppice.parts.column.Vectors;
@@ -94,8 +95,14 @@ final class GranuleColumns {
    */
   private record CacheKey(String column, String storedName, DataType type, boolean sizes) {}
 
-  /** Stands behind a column's name for its sizes. No name has it. */
+  /** Names the values that some patches give to a column of a part. */
+  private record PatchedKey(
+      CachedPart.View part, List<CachedPart.View> patches, String column, DataType type) {}
+
+  /** These stand behind a column's name for its sizes and its patched values. No name has them. */
   private static final String SIZES = "\uD800size";
+
+  private static final String PATCHED = "\uD800patched";
 
   final PartCursor part;
   final int rows;
@@ -112,8 +119,8 @@ final class GranuleColumns {
   /** The columns that the cache has been asked for in vain. */
   private final Set<String> missed = new HashSet<>();
 
-  /** What patches have for the columns that they have been asked about. */
-  private final Map<String, Replacements> patches = new HashMap<>(0);
+  /** Whether patches change these granules, for the columns that have been asked about. */
+  private final Map<String, Boolean> patched = new HashMap<>(0);
 
   private record Partial(RowSpans spans, BatchColumn rows) {}
 
@@ -154,7 +161,7 @@ final class GranuleColumns {
 
   /** Whether the column's values in these granules are those of the part's files. */
   private boolean isAsStored(ColumnPlan plan) throws IOException {
-    return isStored(plan) && patches(plan).isEmpty();
+    return isStored(plan) && !isPatched(plan);
   }
 
   /** The same for the rows that no patch has changed. */
@@ -162,36 +169,103 @@ final class GranuleColumns {
     return plan.isStoredBeforePatches(part.part());
   }
 
-  /** The values that patches have for these granules. */
-  Replacements patches(ColumnPlan plan) throws IOException {
+  /** Whether a patch has a value of the column for these granules. */
+  boolean isPatched(ColumnPlan plan) throws IOException {
     // A column may have become an ALIAS since it was updated.
     if (!part.part().patched(plan.name()) || plan.isAlias()) {
-      return Replacements.NONE;
+      return false;
     }
-    Replacements fresh = patches.get(plan.name());
-    if (fresh == null) {
-      fresh = part.patches().read(plan.name(), plan.type(), task.ranges(), memory);
-      patches.put(plan.name(), fresh);
+    Boolean known = patched.get(plan.name());
+    if (known == null) {
+      known = part.patches().changes(plan.name(), task.ranges());
+      patched.put(plan.name(), known);
     }
-    return fresh;
+    return known;
+  }
+
+  private Replacements patches(ColumnPlan plan) throws IOException {
+    return isPatched(plan)
+        ? part.patches().read(plan.name(), plan.type(), task.ranges(), memory)
+        : Replacements.NONE;
   }
 
   /** All rows of a column. */
   BatchColumn column(ColumnPlan plan) throws IOException {
     BatchColumn column = read.get(plan.name());
     if (column == null) {
-      if (isSizes(plan)) {
-        column = sizes(plans.get(plan.sizesOf().orElseThrow()));
-      } else if (isComputed(plan)) {
-        column = compute(plan);
-      } else {
-        column = cached(plan);
-        column = column != null ? column : fromFiles(plan, task);
-      }
-      column = patches(plan).applyTo(column, plan.type(), memory);
+      column = isPatched(plan) ? NotInlined.read(() -> withPatches(plan)) : beforePatches(plan);
       read.put(plan.name(), column);
     }
     return column;
+  }
+
+  private BatchColumn beforePatches(ColumnPlan plan) throws IOException {
+    if (isSizes(plan)) {
+      return sizes(plans.get(plan.sizesOf().orElseThrow()));
+    }
+    if (isComputed(plan)) {
+      return compute(plan);
+    }
+    BatchColumn column = cached(plan);
+    return column != null ? column : fromFiles(plan, task);
+  }
+
+  /** A segment that is read again with the same patches enters the cache as they have made it. */
+  private BatchColumn withPatches(ColumnPlan plan) throws IOException {
+    CachedColumn segments = patchedCacheOf(plan);
+    BatchColumn column = segments == null ? null : segments.find(task, memory);
+    if (segments != null && column == null) {
+      CachedColumn.Reading patching =
+          new CachedColumn.Reading() {
+            @Override
+            public BatchColumn read(GranuleReader.Task whole, FieldVector spare)
+                throws IOException {
+              return applyPatches(plan);
+            }
+
+            @Override
+            public long storedBytes() {
+              return reading(plan).storedBytes();
+            }
+          };
+      column = segments.admit(task, patching, memory);
+    }
+    return column != null ? column : applyPatches(plan);
+  }
+
+  private BatchColumn applyPatches(ColumnPlan plan) throws IOException {
+    return patches(plan).applyTo(beforePatches(plan), plan.type(), memory);
+  }
+
+  /**
+   * The segments belong to the newest patch. While a table changes, that is soon merged, and so
+   * they leave the cache when they are outdated.
+   */
+  private CachedColumn patchedCacheOf(ColumnPlan plan) throws IOException {
+    if (!kept.caches(part.part())
+        || !task.isInOneSegment()
+        || task.wholeSegment().rows() != rows
+        || !(isUnconverted(plan) || plan.name().equals(VirtualColumns.ROW_EXISTS))) {
+      return null;
+    }
+    CachedColumn known = kept.cached.get(plan.name() + PATCHED);
+    if (known == null) {
+      List<LoadedPart> patches = part.patches().patchesOf(plan.name());
+      PatchedKey name =
+          new PatchedKey(
+              part.part().identity(),
+              patches.stream().map(LoadedPart::identity).toList(),
+              plan.name(),
+              plan.type());
+      CachedPart newest = patches.get(patches.size() - 1).cached();
+      known =
+          new CachedColumn(
+              kept.cache.cache().column(newest, name, kept.cache.statement()),
+              plan.type(),
+              kept.counters);
+      kept.cached.put(plan.name() + PATCHED, known);
+    }
+    return known;
   }
 
   /** Some rows of a column, which ascend. It is computed for no other row if that may fail. */
@@ -495,7 +569,7 @@ final class GranuleColumns {
   }
 
   private boolean isComputedAlone(ColumnPlan plan) throws IOException {
-    return isComputed(plan) && !isSizes(plan) && patches(plan).isEmpty();
+    return isComputed(plan) && !isSizes(plan) && !isPatched(plan);
   }
 
   /** Some rows of a column. No other row is computed. */
@@ -544,6 +618,6 @@ final class GranuleColumns {
     borrowed.clear();
     read.clear();
     partial.clear();
-    patches.clear();
+    patched.clear();
   }
 }

@@ -9,8 +9,6 @@ import io.coppice.expression.vector.CollectedBatch;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.expression.vector.DictionaryResults;
 import io.coppice.expression.vector.NotInlined;
-import io.coppice.expression.vector.NumberBuffer;
-import io.coppice.expression.vector.NumberTests;
 import io.coppice.expression.vector.Selection;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
@@ -475,7 +473,7 @@ final class GranuleReader implements AutoCloseable {
     GranuleColumns rest = batch;
     rowsRead += batch.rows;
     try {
-      boolean masked = masking && (part.holds(ROW_EXISTS) || !batch.patches(EXISTS).isEmpty());
+      boolean masked = masking && (part.holds(ROW_EXISTS) || batch.isPatched(EXISTS));
       int count = batch.rows;
       Selection ofAsked = null;
       Selection ofRest = null;
@@ -520,26 +518,55 @@ final class GranuleReader implements AutoCloseable {
     } else {
       Selection.fillWithAll(selected, count);
     }
-    // Deleted rows go first, so that the filter cannot fail on one of their values.
-    if (masked) {
-      NumberBuffer exists = batch.column(EXISTS).numbers(EXISTS.type());
-      count = NumberTests.between(exists, 0L, 0L, true, selected, count);
+    // Deleted rows go before any condition that could fail on one of their values.
+    if (found.isPresent() || filter.isEmpty()) {
+      count = masked ? existing(batch, count) : count;
+      FoundRows.Columns columns =
+          (rows, places, size) -> {
+            SelectorOrder order = orderOf(rows, batch);
+            return select(order, 0, order.size(), batch, places, size, wanted);
+          };
+      return found.isPresent() ? found.get().keep(task, selected, count, columns) : count;
     }
-    FoundRows.Columns columns =
-        (rows, places, size) -> {
-          SelectorOrder order = orderOf(rows, batch);
-          int left = size;
-          for (int i = 0; i < order.size() && left > 0; i++) {
-            int tested = left;
-            left = select(order.get(i), batch, places, tested, wanted);
-            order.note(i, tested, left);
-          }
-          return left;
-        };
-    if (found.isPresent()) {
-      return found.get().keep(task, selected, count, columns);
+    SelectorOrder order = orderOf(filter.get(), batch);
+    int tests = masked && cannotFail(order, batch) ? order.movableCount() : 0;
+    count = select(order, 0, tests, batch, selected, count, wanted);
+    count = masked && count > 0 ? existing(batch, count) : count;
+    return select(order, tests, order.size(), batch, selected, count, wanted);
+  }
+
+  private int existing(GranuleColumns batch, int count) throws IOException {
+    return Selection.keepNonZero(batch.column(EXISTS).numbers(EXISTS.type()), selected, count);
+  }
+
+  /** Asks the conditions [from, to) of an order, and returns how many rows are left. */
+  private int select(
+      SelectorOrder order,
+      int from,
+      int to,
+      GranuleColumns batch,
+      int[] rows,
+      int count,
+      Schema wanted)
+      throws IOException {
+    int left = count;
+    for (int i = from; i < to && left > 0; i++) {
+      int tested = left;
+      left = select(order.get(i), batch, rows, tested, wanted);
+      order.note(i, tested, left);
     }
-    return filter.isPresent() ? columns.keep(filter.get(), selected, count) : count;
+    return left;
+  }
+
+  /** Whether the leading tests of an order look only at columns that are as they are stored. */
+  private boolean cannotFail(SelectorOrder order, GranuleColumns batch) {
+    for (int i = 0; i < order.movableCount(); i++) {
+      ColumnPlan plan = plans.get(order.get(i).columns().iterator().next());
+      if (!batch.isStored(plan) || !batch.isUnconverted(plan)) {
+        return false;
+      }
+    }
+    return true;
   }
 
   /** A column that is computed or converted may fail, so its part keeps the written order. */
@@ -549,13 +576,9 @@ final class GranuleReader implements AutoCloseable {
     }
     learned =
         learned != null ? learned : new SelectorOrder(rows.selectors()).fittedTo(batch.part.part());
-    for (int i = 0; learned.movableCount() > 1 && i < learned.movableCount(); i++) {
-      ColumnPlan plan = plans.get(learned.get(i).columns().iterator().next());
-      if (!batch.isStored(plan) || !batch.isUnconverted(plan)) {
-        return new SelectorOrder(rows.selectors());
-      }
-    }
-    return learned;
+    return learned.movableCount() <= 1 || cannotFail(learned, batch)
+        ? learned
+        : new SelectorOrder(rows.selectors());
   }
 
   private int select(Selector selector, GranuleColumns batch, int[] rows, int count, Schema wanted)
