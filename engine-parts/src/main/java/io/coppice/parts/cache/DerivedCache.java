@@ -139,7 +139,7 @@ public final class DerivedCache implements Heap.Cache {
     }
   }
 
-  private void dropFirst(boolean sparesUsed) {
+  private synchronized void dropFirst(boolean sparesUsed) {
     Entry first = queue.remove();
     if (sparesUsed && first.used) {
       first.used = false;

@@ -3,7 +3,6 @@ package io.coppice.parts.cache;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.bytes.Heap;
-import io.coppice.parts.cache.DerivedCache.Key;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -14,20 +13,20 @@ class DerivedCacheTest {
   private final DerivedCache cache = new DerivedCache(LIMIT_BYTES);
   private final CachedPart part = new CachedPart();
 
-  private Key put(CachedPart of, int number) {
-    Key key = new Key(part, of, number);
+  private DerivedCache.Key put(CachedPart of, int number) {
+    DerivedCache.Key key = new DerivedCache.Key(part, of, number);
     cache.put(key, Integer.class, number, VALUE_BYTES);
     return key;
   }
 
-  private boolean has(Key key) {
+  private boolean has(DerivedCache.Key key) {
     return cache.get(key, Integer.class) != null;
   }
 
   @Test
   void staysWithinItsLimitAndKeepsWhatIsUsed() {
     IntStream.range(0, 20).forEach(number -> put(part, number));
-    Key used = put(part, -1);
+    DerivedCache.Key used = put(part, -1);
     for (int number = 20; number < 100; number++) {
       put(part, number);
       assertThat(has(used)).as("after %s", number).isTrue();
@@ -43,8 +42,8 @@ class DerivedCacheTest {
   @Test
   void anEntryLeavesWithEitherPartOnceNobodyUsesIt() {
     CachedPart other = new CachedPart();
-    Key own = put(part, 1);
-    Key both = put(other, 2);
+    DerivedCache.Key own = put(part, 1);
+    DerivedCache.Key both = put(other, 2);
     other.retire();
     for (int round = 0; round < 3; round++) {
       cache.dropRetired();
