@@ -70,7 +70,7 @@ class UniqueKeyPropertyTest {
   @Test
   void refusesTheInsertsThatASetRefuses() {
     long first = Seeds.seed();
-    for (long seed = first; seed < first + Seeds.count(Sweep.size(25, 600)); seed++) {
+    for (long seed = first; seed < first + Seeds.count(Sweep.size(40, 600)); seed++) {
       List<String> history = new ArrayList<>();
       try (SmallThresholds small =
               SmallThresholds.draw(seed, one -> one.name().startsWith("UNIQUE_"));
@@ -94,6 +94,7 @@ class UniqueKeyPropertyTest {
     private final List<Column> columns = new ArrayList<>();
     private final List<String> values = new ArrayList<>();
     private final Set<Integer> stored = new TreeSet<>();
+    private String firstPartition;
 
     Script(long seed, Session session, List<String> history) {
       this.random = new Random(seed * 0x9E3779B97F4A7C15L);
@@ -135,15 +136,18 @@ class UniqueKeyPropertyTest {
         order.add("k" + declared.size() + any(List.of("", "", " DESC")));
         declared.add("k" + declared.size() + " " + column.type);
       }
-      sql(
-          "CREATE TABLE t (%s, n Int32, p Int32, CONSTRAINT %s ASSUME 1) ENGINE = MergeTree %s ORDER BY (%s) SETTINGS allow_experimental_reverse_key = 1, index_granularity = %s, min_bytes_for_wide_part = %s, enable_block_number_column = 1, enable_block_offset_column = 1"
+      boolean partitioned = random.nextInt(3) == 0;
+      firstPartition = partitioned ? "0" : "all";
+      String create =
+          "CREATE TABLE %%s (%s, n Int32, p Int32, copy Int32%%s) ENGINE = MergeTree %s ORDER BY (%s) SETTINGS allow_experimental_reverse_key = 1, index_granularity = %s, min_bytes_for_wide_part = %s, enable_block_number_column = 1, enable_block_offset_column = 1"
               .formatted(
                   String.join(", ", declared),
-                  UniqueKey.MARK.name(),
-                  any(List.of("", "", "PARTITION BY p")),
+                  partitioned ? "PARTITION BY p" : "",
                   String.join(", ", order),
                   any(List.of(1, 2, 3, 8, 8192)),
-                  any(List.of(0, 1_000_000))));
+                  any(List.of(0, 1_000_000)));
+      sql(create.formatted("t", ", CONSTRAINT %s ASSUME 1".formatted(UniqueKey.MARK.name())));
+      sql(create.formatted("other", ""));
       for (int step = 0; step < STEPS; step++) {
         switch (random.nextInt(10)) {
           case 0 -> sql("OPTIMIZE TABLE t FINAL");
@@ -184,18 +188,31 @@ class UniqueKeyPropertyTest {
       if (numbers.isEmpty()) {
         return;
       }
+      String rows =
+          "FROM (SELECT [%s] AS a) ARRAY JOIN CAST(a, 'Array(Int32)') AS n, arrayEnumerate(a) AS i"
+              .formatted(numbers.stream().map(String::valueOf).collect(Collectors.joining(", ")));
       String insert =
-          "INSERT INTO t SELECT %s, n, (i + %s) %% 2 FROM (SELECT [%s] AS a) ARRAY JOIN CAST(a, 'Array(Int32)') AS n, arrayEnumerate(a) AS i"
-              .formatted(
-                  String.join(", ", values),
-                  random.nextInt(2),
-                  numbers.stream().map(String::valueOf).collect(Collectors.joining(", ")));
+          random.nextInt(5) == 0
+              ? attachment(rows)
+              : "INSERT INTO t SELECT %s, n, (i + %s) %% 2, 0 %s"
+                  .formatted(String.join(", ", values), random.nextInt(2), rows);
       if (refused) {
         assertThatThrownBy(() -> sql(insert)).hasMessageContaining(UniqueKey.DUPLICATE);
       } else {
         sql(insert);
         stored.addAll(numbers);
       }
+    }
+
+    /** Gives a statement that attaches a part in which each row lies beside two deleted copies. */
+    private String attachment(String rows) throws IOException {
+      sql("TRUNCATE TABLE other");
+      sql(
+          "INSERT INTO other SELECT %s, n, 0, arrayJoin([0, 1, 2]) %s"
+              .formatted(String.join(", ", values), rows));
+      sql(
+          "DELETE FROM other WHERE copy != n % 3 SETTINGS lightweight_delete_mode = 'alter_update'");
+      return "ALTER TABLE t ATTACH PARTITION ID '%s' FROM other".formatted(firstPartition);
     }
   }
 
