@@ -312,8 +312,13 @@ public abstract class FeedingInsert implements StorageInsert {
     return Optional.empty();
   }
 
-  /** Throws if a {@link #local} commit would now repeat a unique key. */
-  public void checkKeys() throws IOException {}
+  /**
+   * Throws if a {@link #local} commit would now repeat a unique key. Its keys are reserved until
+   * the result is run.
+   */
+  public Runnable reserveKeys() throws IOException {
+    return () -> {};
+  }
 
   /** Takes the last block, and frees the memory for blocks. */
   public abstract void prepareOwn() throws IOException;

@@ -187,9 +187,14 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
       return Optional.empty();
     }
 
-    /** Throws if the table has a unique key, and would refuse the parts now. */
+    /**
+     * Throws if the table has a unique key, and would refuse the parts now. Others cannot take
+     * their keys until the result is run.
+     */
     @Internal
-    default void checkKeys(List<WrittenPart> written) throws IOException {}
+    default Runnable reserveKeys(List<WrittenPart> written) throws IOException {
+      return () -> {};
+    }
   }
 
   /**
@@ -583,10 +588,9 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
 
   @Internal
   @Override
-  public void checkKeys() throws IOException {
-    if (local()) { // the keys of a retry are no duplicates
-      commit.checkKeys(builder.written());
-    }
+  public Runnable reserveKeys() throws IOException {
+    // The keys of a retry are no duplicates.
+    return local() ? commit.reserveKeys(builder.written()) : () -> {};
   }
 
   @Internal

@@ -207,7 +207,7 @@ public final class JointCommits {
         }
       }
       if (!added.isEmpty()) {
-        UniqueKey.checkNow(commit.table(), added, others, replaced);
+        commit.reserveKeys(added, others, replaced);
       }
     }
 

@@ -45,6 +45,7 @@ public final class LocalInserts {
 
   private final TableState table;
   private final AddedChecks addedChecks;
+  private final KeyReservations keys;
   private final PartSet parts;
   private final JointCommits jointCommits;
   private final JointPublications publications;
@@ -74,6 +75,7 @@ public final class LocalInserts {
     this.jointCommits = jointCommits;
     this.table = table;
     this.addedChecks = new AddedChecks(table);
+    this.keys = new KeyReservations(table);
     this.parts = table.partSet();
     this.afterCommit = afterCommit;
     this.deduplication = new DeduplicationLog(table.disks().home(), remembered());
@@ -144,18 +146,22 @@ public final class LocalInserts {
             addedChecks.checkInserted(begun, part.directory(), part.written());
           }
         };
-    Lock lock =
-        UniqueKey.holds(table.create()) ? table.commits().writeLock() : table.commits().readLock();
-    return new PlainCommit(table, added, lock, following, publication);
+    return new PlainCommit(table, added, table.commits().readLock(), keys, following, publication);
   }
 
-  /** Checks a unique key ahead of the commit, which checks it again under its lock. */
-  public void checkKeys(String temporary, List<WrittenPart> written) throws IOException {
-    if (UniqueKey.holds(table.create()) && !written.isEmpty()) {
-      Map<PartName, String> added = new LinkedHashMap<>();
-      written.forEach(
-          part -> added.put(numbered(part.name()), PlainCommit.prefix(temporary) + part.name()));
-      UniqueKey.checkNow(table, added, Map.of(), Set.of());
+  /** Checks a unique key ahead of the commit, and reserves the keys until the result is run. */
+  public Runnable reserveKeys(String temporary, List<WrittenPart> written) throws IOException {
+    if (!UniqueKey.holds(table.create()) || written.isEmpty()) {
+      return () -> {};
+    }
+    Map<PartName, String> added = new LinkedHashMap<>();
+    written.forEach(
+        part -> added.put(numbered(part.name()), PlainCommit.prefix(temporary) + part.name()));
+    table.commits().readLock().lock();
+    try {
+      return keys.reserve(added, Map.of(), Set.of(), true)::close;
+    } finally {
+      table.commits().readLock().unlock();
     }
   }
 
@@ -189,7 +195,7 @@ public final class LocalInserts {
   public PlainCommit planExclusive(
       List<NewPart> written, List<DeduplicationLog.Entry> ids, IoAction check) {
     PlainCommit commit =
-        new PlainCommit(table, written, table.commits().writeLock(), check, Optional.empty());
+        new PlainCommit(table, written, table.commits().writeLock(), keys, check, Optional.empty());
     return ids.isEmpty() ? commit : commit.with(new CommitIds(deduplication, idsLock, ids, true));
   }
 

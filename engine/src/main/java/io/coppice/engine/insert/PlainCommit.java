@@ -33,10 +33,12 @@ public final class PlainCommit implements AutoCloseable {
   private final TableState table;
   private final List<NewPart> parts;
   private final Lock lock;
+  private final KeyReservations keys;
   private final IoAction fitting;
   private final Optional<JointPublications.Publication> publication;
   private Optional<CommitIds> ids = Optional.empty();
   private Optional<PositionChange> position = Optional.empty();
+  private Optional<KeyReservations.Reservation> reservation = Optional.empty();
   private Set<NewPart> changing = Set.of();
   private Optional<ChangedCells> cells = Optional.empty();
 
@@ -63,11 +65,13 @@ public final class PlainCommit implements AutoCloseable {
       TableState table,
       List<NewPart> parts,
       Lock lock,
+      KeyReservations keys,
       IoAction fitting,
       Optional<JointPublications.Publication> publication) {
     this.table = table;
     this.parts = List.copyOf(parts);
     this.lock = lock;
+    this.keys = keys;
     this.fitting = fitting;
     this.publication = publication;
   }
@@ -131,6 +135,13 @@ public final class PlainCommit implements AutoCloseable {
     locked = true;
     table.partSet().requireNotStale(); // before any id is written
     fitting.run();
+  }
+
+  /** Checks a unique key, and keeps other commits from the new keys until this is closed. */
+  void reserveKeys(
+      Map<PartName, String> added, Map<PartName, String> others, Set<PartName> replaced)
+      throws IOException {
+    reservation = Optional.of(keys.reserve(added, others, replaced, false));
   }
 
   /** Gives the parts their names in the table, once, and returns those. */
@@ -230,9 +241,15 @@ public final class PlainCommit implements AutoCloseable {
       table.partSet().markStale(); // no commit may follow one that is half undone
       throw e;
     } finally {
-      lock.unlock();
-      if (ids.isPresent()) {
-        ids.get().unlock();
+      try {
+        if (reservation.isPresent()) {
+          reservation.get().close();
+        }
+      } finally {
+        lock.unlock();
+        if (ids.isPresent()) {
+          ids.get().unlock();
+        }
       }
     }
   }

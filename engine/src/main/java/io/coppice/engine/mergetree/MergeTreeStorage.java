@@ -226,8 +226,8 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
       }
 
       @Override
-      public void checkKeys(List<WrittenPart> written) throws IOException {
-        localInserts.checkKeys(temporary, written);
+      public Runnable reserveKeys(List<WrittenPart> written) throws IOException {
+        return localInserts.reserveKeys(temporary, written);
       }
     };
   }

@@ -335,6 +335,14 @@ public final class Redo {
         .map(one -> one.files);
   }
 
+  /** The present files of a temporary directory, if it is buffered. */
+  public Optional<Disk> copyOf(String path) throws IOException {
+    Buffered directory = directories.holding(path);
+    return directory == null
+        ? Optional.empty()
+        : Optional.of(directory.files.copyOf(directory.within(path)));
+  }
+
   /** Whether a directory is in the log, and has never been on the disk. */
   public boolean isOnlyLogged(String path) {
     Buffered directory = directories.holding(path);

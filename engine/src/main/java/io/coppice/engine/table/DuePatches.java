@@ -74,7 +74,11 @@ final class DuePatches {
       }
       long deleted = read.rowCount();
       try (BatchStream rows =
-          Scan.of(read).table(present.definition()).columns().open(table.backgroundAllocator())) {
+          Scan.of(read)
+              .table(present.definition())
+              .markCache(table.resources().marks())
+              .columns()
+              .open(table.backgroundAllocator())) {
         while (rows.next()) {
           deleted -= rows.batch().getRowCount();
         }

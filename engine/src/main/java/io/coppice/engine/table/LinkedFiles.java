@@ -2,6 +2,7 @@ package io.coppice.engine.table;
 
 import io.coppice.base.time.TimeSource;
 import io.coppice.engine.disks.TableDisks;
+import io.coppice.engine.runtime.RecentCount;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.set.Part;

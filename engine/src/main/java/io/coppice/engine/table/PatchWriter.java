@@ -2,6 +2,7 @@ package io.coppice.engine.table;
 
 import io.coppice.base.duty.Cancellation;
 import io.coppice.engine.runtime.Cleanup;
+import io.coppice.engine.store.MatchedRows;
 import io.coppice.merge.mutate.UpdatedRows;
 import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.Vectors;

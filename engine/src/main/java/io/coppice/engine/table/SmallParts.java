@@ -5,6 +5,7 @@ import io.coppice.base.disk.Disk;
 import io.coppice.engine.Replication;
 import io.coppice.engine.redo.Redo;
 import io.coppice.engine.redo.RedoDisk;
+import io.coppice.engine.runtime.RecentCount;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.write.Placement;
 import java.io.IOException;
@@ -60,6 +61,13 @@ public final class SmallParts {
   public boolean areBuffered(Collection<String> directories) {
     return directories.stream()
         .allMatch(one -> home.filter(disk -> disk.redo().canCommit(disk.whole(one))).isPresent());
+  }
+
+  /** The files of a finished temporary directory. Buffered ones can be read after its commit. */
+  public Disk files(String directory) throws IOException {
+    Optional<Disk> copy =
+        home.isPresent() ? home.get().redo().copyOf(home.get().whole(directory)) : Optional.empty();
+    return copy.isPresent() ? copy.get() : table.directory().beside(directory).within(directory);
   }
 
   /** Writes some temporary directories to the disk, for a commit that is not logged. */

@@ -322,7 +322,7 @@ public final class TablePublisher {
   }
 
   /** Holds the contents of this moment. */
-  HeldTable hold(boolean withHidden) {
+  public HeldTable hold(boolean withHidden) {
     Optional<HeldTable> held = Optional.empty();
     while (held.isEmpty()) {
       held = hold(store.current(), withHidden);

@@ -18,6 +18,7 @@ import io.coppice.engine.store.CommittingParts;
 import io.coppice.engine.store.Mutations;
 import io.coppice.engine.store.Mutations.Mutation;
 import io.coppice.engine.store.PartitionIds;
+import io.coppice.engine.store.PatchUse;
 import io.coppice.engine.store.Patches;
 import io.coppice.engine.store.ReplicaSchema;
 import io.coppice.engine.store.RestoreFile;

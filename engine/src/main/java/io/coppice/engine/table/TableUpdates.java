@@ -9,6 +9,7 @@ import io.coppice.engine.TableProtection;
 import io.coppice.engine.alter.Footprint;
 import io.coppice.engine.alter.MutationSettings;
 import io.coppice.engine.alter.RowRules;
+import io.coppice.engine.store.MatchedRows;
 import io.coppice.engine.store.Patches;
 import io.coppice.expression.compile.Effects;
 import io.coppice.language.expression.Literal;

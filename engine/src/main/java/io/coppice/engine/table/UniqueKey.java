@@ -167,6 +167,19 @@ public final class UniqueKey {
    */
   public static void check(TableState table, HeldTable rows, List<Part> added, List<Part> others)
       throws IOException {
+    Optional<String> key = firstDuplicate(table, rows, added, others);
+    if (key.isPresent()) {
+      throw EngineException.of(
+          ErrorCode.VIOLATED_CONSTRAINT,
+          "table %s " + DUPLICATE + " %s",
+          table.name().text(),
+          key.get());
+    }
+  }
+
+  /** The text of the key for which {@link #check} would throw. */
+  public static Optional<String> firstDuplicate(
+      TableState table, HeldTable rows, List<Part> added, List<Part> others) throws IOException {
     DuplicateSearch search =
         new DuplicateSearch(
             rows.definition(), columns(table, rows), table.resources().marks(), table.allocator());
@@ -176,14 +189,11 @@ public final class UniqueKey {
       rows.requireComplete();
       Optional<String> key = search.find(fresh, known);
       if (key.isPresent()) {
-        throw EngineException.of(
-            ErrorCode.VIOLATED_CONSTRAINT,
-            "table %s " + DUPLICATE + " %s",
-            table.name().text(),
-            key.get());
+        return key;
       }
       known.add(fresh);
     }
+    return Optional.empty();
   }
 
   private static List<DuplicateSearch.Part> withRows(

@@ -1,9 +1,9 @@
 package io.coppice.engine.transaction;
 
 import io.coppice.base.duty.Cancellation;
+import io.coppice.engine.store.MatchedRows;
 import io.coppice.engine.table.ChangedRows;
 import io.coppice.engine.table.HeldTable;
-import io.coppice.engine.table.MatchedRows;
 import io.coppice.engine.table.PatchLimits;
 import io.coppice.engine.table.PatchWriter;
 import io.coppice.engine.table.RowIdCheck;

@@ -637,9 +637,10 @@ public final class ViewFeed implements GatheredBlock.Observer {
   /** Commits the whole tree, and then the views that had to wait for that. */
   public InsertResult commit() throws IOException {
     Set<FeedingInsert> committed = new HashSet<>(List.of(source));
+    List<Runnable> reserved = new ArrayList<>();
     try (ViewCommitGate.Pass pass = table.context().resources().viewCommits().enter();
         JointPublications.Publication publication = table.context().publications().begin()) {
-      checkKeysAhead();
+      reserveKeys(reserved);
       if (targetsFirst) {
         for (Delivery delivery : deliveries) {
           attempt(delivery.branch(), delivery.insert()::commit);
@@ -653,17 +654,19 @@ public final class ViewFeed implements GatheredBlock.Observer {
       return result;
     } catch (EngineException e) {
       throw anyCommitted ? SendErrors.afterStoring(e) : e;
+    } finally {
+      reserved.forEach(Runnable::run);
     }
   }
 
   /** Where the tables commit one by one, none may get the rows that a unique key will refuse. */
-  private void checkKeysAhead() throws IOException {
+  private void reserveKeys(List<Runnable> reserved) throws IOException {
     if (!targetsFirst && source.local() && tree().stream().allMatch(one -> one.insert().local())) {
       return;
     }
-    source.checkKeys();
+    reserved.add(source.reserveKeys());
     for (Delivery delivery : tree()) {
-      attempt(delivery.branch(), delivery.insert()::checkKeys);
+      attempt(delivery.branch(), () -> reserved.add(delivery.insert().reserveKeys()));
     }
   }
 

@@ -1,11 +1,11 @@
-package io.coppice.engine.table;
+package io.coppice.engine.runtime;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.coppice.base.time.TimeSource;
 import java.time.Duration;
 
 /** Counts events by the second. Thread-safe. */
-final class RecentCount {
+public final class RecentCount {
   private static final long PERIOD_NANOS = Duration.ofSeconds(1).toNanos();
 
   private final TimeSource time;
@@ -19,18 +19,18 @@ final class RecentCount {
   @GuardedBy("this")
   private long countBefore;
 
-  RecentCount(TimeSource time) {
+  public RecentCount(TimeSource time) {
     this.time = time;
     this.periodStartNanos = time.monotonicNanos();
   }
 
-  synchronized void add() {
+  public synchronized void add() {
     advance();
     count++;
   }
 
   /** The count of this second or of the one before, whichever is higher. */
-  synchronized long perSecond() {
+  public synchronized long perSecond() {
     advance();
     return Math.max(count, countBefore);
   }

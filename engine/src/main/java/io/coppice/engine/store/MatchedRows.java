@@ -1,4 +1,4 @@
-package io.coppice.engine.table;
+package io.coppice.engine.store;
 
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.VirtualColumns;

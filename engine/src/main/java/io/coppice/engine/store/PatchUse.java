@@ -1,4 +1,4 @@
-package io.coppice.engine.table;
+package io.coppice.engine.store;
 
 import io.coppice.base.time.TimeSource;
 import java.time.Duration;
@@ -16,7 +16,7 @@ public final class PatchUse {
   private volatile long idsUntilNanos;
   private volatile long recentUntilNanos;
 
-  PatchUse(TimeSource time) {
+  public PatchUse(TimeSource time) {
     this.time = time;
     this.idsUntilNanos = time.monotonicNanos();
     this.recentUntilNanos = idsUntilNanos;
@@ -35,7 +35,7 @@ public final class PatchUse {
   }
 
   /** Whether a patch may soon name rows by their ids. */
-  boolean needsIds() {
+  public boolean needsIds() {
     return writers.get() > 0 || time.monotonicNanos() - idsUntilNanos < 0;
   }
 
@@ -44,7 +44,7 @@ public final class PatchUse {
     recentUntilNanos = time.monotonicNanos() + RECENT.toNanos();
   }
 
-  boolean hasRecentChange() {
+  public boolean hasRecentChange() {
     return time.monotonicNanos() - recentUntilNanos < 0;
   }
 }
