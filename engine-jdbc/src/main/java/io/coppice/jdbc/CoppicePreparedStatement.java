@@ -11,15 +11,24 @@ import java.sql.ParameterMetaData;
 import java.sql.ResultSet;
 import java.sql.ResultSetMetaData;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 
-/** A statement that is parsed once. A batch of INSERT … VALUES becomes one columnar insert. */
+/**
+ * A statement that is parsed once. A batch of INSERT … VALUES becomes one columnar insert, and a
+ * batch of changes by key becomes one upsert.
+ */
 final class CoppicePreparedStatement extends ParameterSetters {
   private static final Object UNSET = new Object();
 
   private final Prepared prepared;
   private final Object[] values;
   private final boolean columnar;
+
+  /** The values of each statement of a batch that is not columnar. */
+  private final List<Object[]> sets = new ArrayList<>();
+
   private InsertBatch rows;
   private int batchSize;
 
@@ -90,7 +99,10 @@ final class CoppicePreparedStatement extends ParameterSetters {
   @Override
   public void addBatch() throws SQLException {
     if (!columnar) {
-      addToBatch(bound(), values);
+      requireValues();
+      Object[] present = values.clone();
+      addToBatch(() -> prepared.execute(present), present);
+      sets.add(present);
       return;
     }
     requireValues();
@@ -108,6 +120,7 @@ final class CoppicePreparedStatement extends ParameterSetters {
   @Override
   public void clearBatch() throws SQLException {
     super.clearBatch();
+    sets.clear();
     rows = null;
     batchSize = 0;
   }
@@ -115,7 +128,9 @@ final class CoppicePreparedStatement extends ParameterSetters {
   @Override
   public long[] executeLargeBatch() throws SQLException {
     if (batchSize == 0) {
-      return super.executeLargeBatch();
+      List<Object[]> all = List.copyOf(sets);
+      sets.clear();
+      return executeBatch(() -> prepared.executeTogether(all));
     }
     InsertBatch all = rows;
     int size = batchSize;

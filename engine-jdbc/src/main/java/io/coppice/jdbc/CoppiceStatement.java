@@ -98,7 +98,7 @@ class CoppiceStatement extends Unwrappable implements Statement {
     }
   }
 
-  private QueryResult start(Errors.Call<QueryResult> statement) throws SQLException {
+  private <T> T start(Errors.Call<T> statement) throws SQLException {
     return connection.running(
         () -> {
           Runnable restore = connection.session().alsoOnNote(warnings::add);
@@ -295,9 +295,17 @@ class CoppiceStatement extends Unwrappable implements Statement {
     batch.clear();
   }
 
-  /** Runs the statements in turn, up to the first that fails. */
   @Override
   public long[] executeLargeBatch() throws SQLException {
+    return executeBatch(Optional::empty);
+  }
+
+  /**
+   * Runs the statements in turn, up to the first that fails.
+   *
+   * @param together runs first, and gives their counts if it has done the work of all
+   */
+  final long[] executeBatch(Errors.Call<Optional<long[]>> together) throws SQLException {
     requireOpen();
     List<Errors.Call<QueryResult>> statements = List.copyOf(batch);
     batch.clear();
@@ -305,6 +313,10 @@ class CoppiceStatement extends Unwrappable implements Statement {
     try {
       return cancellably(
           () -> {
+            Optional<long[]> all = start(together);
+            if (all.isPresent()) {
+              return all.get();
+            }
             for (Errors.Call<QueryResult> statement : statements) {
               Cancellation.current().check();
               try (QueryResult done = start(statement)) {

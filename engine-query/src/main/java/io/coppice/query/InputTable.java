@@ -159,7 +159,9 @@ public final class InputTable {
     return of(new ArrowTable(reader));
   }
 
-  private static InputTable of(ProgramTable objects) {
+  /** The rows of any objects. */
+  @Internal
+  public static InputTable of(ProgramTable objects) {
     return new InputTable(
         "",
         DataFormat.NATIVE,

@@ -77,6 +77,23 @@ public final class Prepared {
     return batch.execute();
   }
 
+  /**
+   * Runs an upsert, or an UPDATE or DELETE by key, as one statement for several sets of values.
+   *
+   * @return the count of each set; empty if nothing has changed, and they are to run one by one
+   */
+  @Internal
+  public Optional<long[]> executeTogether(List<Object[]> sets) throws IOException {
+    if (!isStandard()
+        || dialect != session.dialect()
+        || insertsValues()
+        || sets.size() < 2
+        || parameters().stream().anyMatch(Template.Parameter::identifier)) {
+      return Optional.empty();
+    }
+    return session.attempt(() -> new JointBatch(session, this, template, sets).run());
+  }
+
   /** The columns that a query would give for some values; empty for another statement. */
   @Internal
   public Optional<List<ResultColumn>> describe(Object... values) throws IOException {

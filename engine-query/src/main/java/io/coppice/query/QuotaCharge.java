@@ -8,6 +8,7 @@ import io.coppice.language.access.QuotaResource;
 import io.coppice.language.statement.AccessStatement;
 import io.coppice.language.statement.Insert;
 import io.coppice.language.statement.Statement;
+import io.coppice.language.statement.Upsert;
 import io.coppice.query.statement.Effect;
 import io.coppice.query.statement.StatementDeclarations;
 import java.util.EnumMap;
@@ -49,7 +50,7 @@ final class QuotaCharge {
     Set<QuotaResource> counted = EnumSet.of(QuotaResource.QUERIES);
     if (Session.runsQuery(statement)) {
       counted.add(QuotaResource.QUERY_SELECTS);
-    } else if (statement instanceof Insert) {
+    } else if (statement instanceof Insert || statement instanceof Upsert) {
       counted.add(QuotaResource.QUERY_INSERTS);
     }
     engine.access().quotas().begin(user, login, counted);

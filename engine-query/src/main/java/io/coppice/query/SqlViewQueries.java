@@ -5,7 +5,9 @@ import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
+import io.coppice.engine.InsertSettings;
 import io.coppice.engine.Storage;
+import io.coppice.engine.Transaction;
 import io.coppice.engine.ViewQueries;
 import io.coppice.engine.ViewTable;
 import io.coppice.engine.access.Login;
@@ -17,6 +19,7 @@ import io.coppice.language.access.Privilege;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.QueryTables;
 import io.coppice.language.statement.Query;
+import io.coppice.language.statement.TableName;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.stream.DirectMemory;
 import io.coppice.parts.table.ColumnDefinition;
@@ -37,6 +40,7 @@ import io.coppice.query.exec.ReadProgress;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.insert.TargetRows;
 import io.coppice.query.settings.Settings;
+import io.coppice.query.statement.UpsertStatements;
 import io.coppice.query.system.AccessPaths;
 import io.coppice.query.system.ViewSecurity;
 import java.io.IOException;
@@ -47,6 +51,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import org.apache.arrow.memory.OutOfMemoryException;
+import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.util.OversizedAllocationException;
 
 /**
@@ -180,6 +185,23 @@ public final class SqlViewQueries implements ViewQueries {
     }
     snapshot.noteKept();
     return snapshot;
+  }
+
+  @Override
+  public void upsert(
+      Engine engine,
+      Transaction transaction,
+      TableName table,
+      InsertSettings settings,
+      VectorSchemaRoot batch)
+      throws IOException {
+    with(
+        engine,
+        Permissions.ALL,
+        Optional.empty(),
+        Optional.empty(),
+        new StatementSnapshot(engine).in(Optional.of(transaction)),
+        context -> UpsertStatements.replace(context, table, settings, batch));
   }
 
   @Override

@@ -51,7 +51,8 @@ import org.apache.arrow.vector.types.pojo.Schema;
  * <p>A row with a value that its column cannot hold is refused at once, and the appender goes on. A
  * batch that cannot be inserted ends the appender: no later row is written, and every later call
  * throws. Equal batches are never deduplicated, but rows can have {@link
- * AppenderSettings#withSequence sequence numbers}.
+ * AppenderSettings#withSequence sequence numbers}, or be {@link AppenderSettings#withUpserts
+ * upserts}.
  *
  * <p>Thread-safe. At most two batches are on the heap; appending waits while both are full. The
  * owner closes it, or else the engine does when it is closed.
@@ -105,6 +106,8 @@ public final class Appender implements AutoCloseable {
   interface Staging {
     StorageInsert insert(Function<InsertRoute, StorageInsert> beginning, VectorSchemaRoot batch)
         throws IOException;
+
+    void upsert(InsertSettings settings, VectorSchemaRoot batch) throws IOException;
   }
 
   private Appender(
@@ -112,6 +115,9 @@ public final class Appender implements AutoCloseable {
       AppenderSettings settings,
       EngineResources resources,
       Optional<Staging> transaction) {
+    if (settings.upserts()) {
+      AppendedUpserts.requireSupported((ManagedStorage) table);
+    }
     this.transaction = transaction;
     this.table = table;
     this.settings = settings;
@@ -327,6 +333,10 @@ public final class Appender implements AutoCloseable {
     return (ManagedStorage) table;
   }
 
+  boolean upserts() {
+    return settings.upserts();
+  }
+
   /** As {@link #flush}, before a statement changes a table. Only the owner learns of a failure. */
   @Internal
   public void flushForStatement() {
@@ -419,7 +429,11 @@ public final class Appender implements AutoCloseable {
     Throwable problem = null;
     try {
       for (RowBuffer batch = take(); batch != null; batch = take()) {
-        insert(batch);
+        if (settings.upserts()) {
+          upsert(batch);
+        } else {
+          insert(batch);
+        }
         giveBack(batch);
       }
     } catch (IOException | InterruptedException | RuntimeException | Error e) {
@@ -467,6 +481,16 @@ public final class Appender implements AutoCloseable {
       return batch;
     } finally {
       lock.unlock();
+    }
+  }
+
+  private void upsert(RowBuffer rows) throws IOException {
+    try (VectorSchemaRoot batch = rows.toBatch(resources.allocator())) {
+      if (transaction.isPresent()) {
+        transaction.get().upsert(settings.insert(), batch);
+      } else {
+        AppendedUpserts.commit(table(), settings.insert(), batch);
+      }
     }
   }
 

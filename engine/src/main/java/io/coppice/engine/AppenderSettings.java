@@ -14,6 +14,7 @@ import java.util.Optional;
  * @param delay or when its first row has waited so long
  * @param insert how each batch is inserted
  * @param sequence numbers the rows, so that those that the table has are left out
+ * @param upserts whether a row changes the one that has its unique key, as INSERT OR REPLACE does
  */
 public record AppenderSettings(
     List<String> columns,
@@ -21,7 +22,8 @@ public record AppenderSettings(
     long batchBytes,
     Duration delay,
     InsertSettings insert,
-    Optional<ProducerSequence> sequence) {
+    Optional<ProducerSequence> sequence,
+    boolean upserts) {
   /** All columns; 262,144 rows, 16 MiB or one second. */
   public static final AppenderSettings DEFAULT =
       new AppenderSettings(
@@ -33,6 +35,18 @@ public record AppenderSettings(
     Check.argument(
         0 < batchBytes && batchBytes <= 1 << 30, "batches of %d bytes, at most 1 GiB", batchBytes);
     Check.argument(!delay.isNegative(), "a delay of %s", delay);
+    Check.argument(!upserts || sequence.isEmpty(), "upserts with sequence numbers");
+  }
+
+  /** Settings for rows that are only inserted. */
+  public AppenderSettings(
+      List<String> columns,
+      int batchRows,
+      long batchBytes,
+      Duration delay,
+      InsertSettings insert,
+      Optional<ProducerSequence> sequence) {
+    this(columns, batchRows, batchBytes, delay, insert, sequence, false);
   }
 
   /** Settings for rows without sequence numbers. */
@@ -43,27 +57,37 @@ public record AppenderSettings(
 
   /** Appends the rows of an idempotent producer, beginning with these numbers. */
   public AppenderSettings withSequence(ProducerSequence first) {
-    return new AppenderSettings(columns, batchRows, batchBytes, delay, insert, Optional.of(first));
+    return new AppenderSettings(
+        columns, batchRows, batchBytes, delay, insert, Optional.of(first), upserts);
+  }
+
+  /**
+   * Upserts into a table with a unique key. The last row of a key wins. A row that the table has
+   * keeps its values in the columns that the appender does not fill.
+   */
+  public AppenderSettings withUpserts() {
+    return new AppenderSettings(columns, batchRows, batchBytes, delay, insert, sequence, true);
   }
 
   /** Fills only these columns. The others get their defaults. */
   public AppenderSettings withColumns(String... names) {
-    return new AppenderSettings(List.of(names), batchRows, batchBytes, delay, insert, sequence);
+    return new AppenderSettings(
+        List.of(names), batchRows, batchBytes, delay, insert, sequence, upserts);
   }
 
   public AppenderSettings withBatchRows(int rows) {
-    return new AppenderSettings(columns, rows, batchBytes, delay, insert, sequence);
+    return new AppenderSettings(columns, rows, batchBytes, delay, insert, sequence, upserts);
   }
 
   public AppenderSettings withBatchBytes(long bytes) {
-    return new AppenderSettings(columns, batchRows, bytes, delay, insert, sequence);
+    return new AppenderSettings(columns, batchRows, bytes, delay, insert, sequence, upserts);
   }
 
   public AppenderSettings withDelay(Duration longest) {
-    return new AppenderSettings(columns, batchRows, batchBytes, longest, insert, sequence);
+    return new AppenderSettings(columns, batchRows, batchBytes, longest, insert, sequence, upserts);
   }
 
   public AppenderSettings withInsert(InsertSettings other) {
-    return new AppenderSettings(columns, batchRows, batchBytes, delay, other, sequence);
+    return new AppenderSettings(columns, batchRows, batchBytes, delay, other, sequence, upserts);
   }
 }

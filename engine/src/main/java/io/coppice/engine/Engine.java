@@ -879,6 +879,7 @@ public final class Engine implements AutoCloseable {
   private void closeAll() {
     resources.stopFillingCache();
     resources.disks().outages().beginClose();
+    resources.closeAppenders(Appender::upserts); // their last batches are transactions
     transactions.closeAll();
     resources.closeAppenders();
     resources.asyncInserts().flush(Optional.empty()); // their views may lead to a local shard

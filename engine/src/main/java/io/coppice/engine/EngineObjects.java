@@ -32,6 +32,7 @@ import io.coppice.parts.aggregate.AggregateFunctions;
 import io.coppice.parts.expression.Functions;
 import io.coppice.parts.expression.LookupRows;
 import io.coppice.parts.expression.LookupShape;
+import io.coppice.parts.expression.NamelessRows;
 import io.coppice.parts.expression.SqlFunctions;
 import io.coppice.parts.expression.StoredObjects;
 import io.coppice.parts.function.FunctionCatalog;
@@ -318,6 +319,7 @@ public final class EngineObjects {
               name.parts().get(name.parts().size() - 1)));
     }
     return first instanceof Literal.StringLiteral text
+            && text.scope().filter(NamelessRows.class::isInstance).isEmpty()
         ? Optional.of(name(text.value(), database))
         : Optional.empty();
   }

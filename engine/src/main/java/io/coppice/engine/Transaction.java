@@ -10,6 +10,7 @@ import io.coppice.engine.access.AccessState;
 import io.coppice.engine.replicated.ReplicatedStorage;
 import io.coppice.engine.snapshot.CatalogVersion;
 import io.coppice.engine.snapshot.EngineSnapshot;
+import io.coppice.engine.table.UniqueKey;
 import io.coppice.engine.transaction.InsertScope;
 import io.coppice.engine.transaction.PlainStaging;
 import io.coppice.engine.transaction.ReplicaStaging;
@@ -63,6 +64,7 @@ public final class Transaction implements AutoCloseable {
   private final List<String> definitions = new CopyOnWriteArrayList<>();
 
   private volatile boolean removes;
+  private volatile boolean upserts;
   private volatile Optional<AccessState> access;
 
   /** The SQL functions of that moment, which policies can call. */
@@ -175,13 +177,31 @@ public final class Transaction implements AutoCloseable {
         all -> {
           Appender appender =
               Appender.open(
-                  all.route(name).table(),
-                  settings,
-                  owner.context().resources(),
-                  (beginning, batch) -> insert(name, beginning, batch));
+                  all.route(name).table(), settings, owner.context().resources(), staging(name));
           appenders.add(appender);
           return appender;
         });
+  }
+
+  private Appender.Staging staging(TableName table) {
+    return new Appender.Staging() {
+      @Override
+      public StorageInsert insert(
+          Function<InsertRoute, StorageInsert> beginning, VectorSchemaRoot batch)
+          throws IOException {
+        return Transaction.this.insert(table, beginning, batch);
+      }
+
+      @Override
+      public void upsert(InsertSettings how, VectorSchemaRoot batch) throws IOException {
+        try (Use use = use()) {
+          AppendedUpserts.add(Transaction.this, checkedRoute(table), how, batch);
+        } catch (IOException | RuntimeException | Error e) {
+          fail(e);
+          throw e;
+        }
+      }
+    };
   }
 
   /**
@@ -225,10 +245,26 @@ public final class Transaction implements AutoCloseable {
         commitUnlocked(last);
       }
     } catch (EngineException e) {
-      throw shown.apply(e);
+      throw shown.apply(upserts ? asConflict(e) : e);
     } finally {
       close();
     }
+  }
+
+  /** Each insert has checked its keys against the snapshot, so an equal one has come later. */
+  private static EngineException asConflict(EngineException ofCommit) {
+    return ofCommit.code() == ErrorCode.VIOLATED_CONSTRAINT
+            && ofCommit.getMessage().contains(UniqueKey.DUPLICATE)
+        ? new EngineException(
+            ErrorCode.SERIALIZATION_ERROR,
+            "another writer has stored a key that is new to the transaction; run it again")
+        : ofCommit;
+  }
+
+  /** Says that it inserts a row because its snapshot lacks the key. */
+  @Internal
+  public void noteUpsert() {
+    upserts = true;
   }
 
   private void commitUnlocked(WriteSet last) {

@@ -17,8 +17,8 @@ import java.util.ServiceLoader;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
 /**
- * Runs the SELECT of a view. The module {@code engine-query} provides it, and {@link ServiceLoader}
- * finds it there. Stateless.
+ * Runs the SQL that the engine needs, such as the SELECT of a view. The module {@code engine-query}
+ * provides it, and {@link ServiceLoader} finds it there. Stateless.
  */
 @Internal
 public interface ViewQueries {
@@ -81,6 +81,17 @@ public interface ViewQueries {
     throw new EngineException(
         ErrorCode.NOT_IMPLEMENTED,
         "dictionaries and refreshable views need the module engine-query");
+  }
+
+  /** Runs INSERT OR REPLACE in a transaction, for the columns of a batch that is borrowed. */
+  default void upsert(
+      Engine engine,
+      Transaction transaction,
+      TableName table,
+      InsertSettings settings,
+      VectorSchemaRoot batch)
+      throws IOException {
+    throw new EngineException(ErrorCode.NOT_IMPLEMENTED, "upserts need the module engine-query");
   }
 
   /** Whether the rights of a materialized view still allow it to read its source. */

@@ -36,6 +36,7 @@ public final class ValueChecks {
           ErrorCode.TOO_LARGE_STRING_SIZE,
           ErrorCode.CANNOT_PARSE_TEXT,
           ErrorCode.CANNOT_PARSE_DATETIME,
+          ErrorCode.CANNOT_INSERT_NULL_IN_ORDINARY_COLUMN,
           ErrorCode.VIOLATED_CONSTRAINT);
 
   private ValueChecks() {}

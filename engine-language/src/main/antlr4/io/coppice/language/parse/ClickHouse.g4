@@ -39,6 +39,12 @@ tokens { RECURSIVE, INTERVAL_TEXT, ESCAPE, MODIFIER, NATURAL, SIMILAR, GLOB, NUL
             : _input.LA(2) == ID && _input.LT(3).getText().equals("("));
   }
 
+  /** Whether the next ON ends the query of an INSERT, and begins no condition of a join. */
+  private boolean beginsConflict() {
+    return _input.LT(2).getText().equalsIgnoreCase("CONFLICT")
+        && _input.LT(3).getText().matches("(?i)DO|\\(");
+  }
+
   /** Whether the next comma ends the items of a SELECT, and FROM behind it names no column. */
   private boolean commaBeforeFrom() {
     return _input.LA(2) == FROM && QueryWords.beginsTable(_input.LT(3));
@@ -214,7 +220,7 @@ commaJoin: ',' (source sampling* | joinGroup);
 joinWord: NATURAL | GLOBAL | INNER | LEFT | RIGHT | FULL | OUTER | CROSS | ALL | ANY | SEMI | ANTI | ASOF;
 
 joinCondition
-  : ON expression
+  : {!beginsConflict()}? ON expression
   | USING ('(' compoundName (',' compoundName)* ')' | compoundName (',' compoundName)*)
   ;
 
@@ -287,10 +293,17 @@ explain
 explainOption: identifier '=' value;
 
 insert
-  : INSERT INTO TABLE? (FUNCTION tableFunction (PARTITION BY expression)? | tableName) insertColumns?
+  : INSERT (OR (REPLACE | ignore=ID))? INTO TABLE?
+    (FUNCTION tableFunction (PARTITION BY expression)? | tableName (AS as=identifier)?) insertColumns?
     (FROM INFILE STRING (COMPRESSION STRING)?)?
     (SETTINGS setting (',' setting)*)?
     (VALUES | FORMAT formatName | selectUnion (FORMAT formatName)?)?
+  ;
+
+// It follows the rows of an INSERT, which are read apart.
+onConflict
+  : ON conflict=ID columnAliases? doing=ID
+    (nothing=ID | UPDATE SET columnUpdate (',' columnUpdate)* (WHERE expression)?)
   ;
 
 insertColumns: '(' insertColumn (',' insertColumn)* ')';
@@ -391,9 +404,12 @@ tableStatement
     (SETTINGS setting (',' setting)*)? (FORMAT formatName)?                    # checkTable
   | OPTIMIZE TABLE tableName onCluster? (PARTITION partition)? (FINAL | {nextIs("FORCE")}? force=ID)?
     (DEDUPLICATE (BY arguments)?)? CLEANUP? (SETTINGS setting (',' setting)*)? # optimizeTable
-  | DELETE FROM tableName tableAlias? onCluster? (IN PARTITION partition)? (WHERE expression)?
-    (SETTINGS setting (',' setting)*)?                                         # deleteRows
-  | UPDATE tableName tableAlias? onCluster? SET columnUpdate (',' columnUpdate)*
+  | DELETE FROM tableName tableAlias? onCluster? (USING furtherTables)? (IN PARTITION partition)?
+    (WHERE expression)? (SETTINGS setting (',' setting)*)?                     # deleteRows
+  | {nextIs("MERGE")}? ID INTO tableName tableAlias? onCluster? USING (source sampling* | joinGroup)
+    (ON expression | USING columnAliases) mergeCase+ (SETTINGS setting (',' setting)*)?
+                                                                               # mergeRows
+  | UPDATE tableName tableAlias? onCluster? SET columnUpdate (',' columnUpdate)* (FROM furtherTables)?
     (IN PARTITION partition)? (WHERE expression)? (SETTINGS setting (',' setting)*)?
                                                                                # updateRows
   | COMMENT ON (TABLE | VIEW | COLUMN) identifier ('.' identifier)* IS (STRING | NULL)
@@ -401,6 +417,18 @@ tableStatement
   ;
 
 tableAlias: AS identifier | alias;
+
+furtherTables: (source sampling* | joinGroup) commaJoin* join*;
+
+// The side is SOURCE or TARGET.
+mergeCase: WHEN NOT? matched=ID (BY side=ID)? (AND expression)? THEN mergeAction;
+
+mergeAction
+  : UPDATE (SET ('*' | columnUpdate (',' columnUpdate)*) | BY (NAME | position=ID))?
+  | DELETE
+  | INSERT (insertColumns? VALUES valueRow | DEFAULT VALUES | '*' | BY (NAME | position=ID))?
+  | doing=ID nothing=ID
+  ;
 
 renameStatement
   : RENAME (TABLE | DICTIONARY)? renamePair (',' renamePair)* onCluster?                      # renameTables

@@ -1,5 +1,6 @@
 package io.coppice.language.parse;
 
+import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.rewrite.StandardNodes;
 import io.coppice.language.statement.Join;
@@ -74,33 +75,48 @@ final class JoinBuilder {
       throw UnservedWords.error(
           "joins in brackets on the right side of a join, without standard_sql", group.getStart());
     }
+    Select joins = tables(null, List.of(), group, List.of(), List.of());
+    return new Select.Source.Subquery(
+        joins.withItems(List.of(), List.of(FunctionCall.of(StandardNodes.JOINS))),
+        Optional.empty());
+  }
+
+  /** {@code SELECT *} of some tables. The first is a source or a group, and the other is null. */
+  Select tables(
+      ClickHouseParser.SourceContext table,
+      List<ClickHouseParser.SamplingContext> ofTable,
+      ClickHouseParser.JoinGroupContext group,
+      List<ClickHouseParser.CommaJoinContext> commas,
+      List<ClickHouseParser.JoinContext> further) {
     ClickHouseParser.JoinGroupContext first = innermost(group);
-    Select select =
-        new Select(
-            List.of(),
-            false,
-            List.of(FunctionCall.of(StandardNodes.JOINS)),
-            Optional.of(queries.firstTable(first)),
-            QueryBuilder.isFinal(first.sampling()),
-            QueryBuilder.sample(first.sampling()),
-            Optional.empty(),
-            Optional.empty(),
-            List.of(),
-            false,
-            false,
-            Optional.empty(),
-            List.of(),
-            false,
-            Optional.empty(),
-            Optional.empty(),
-            Optional.empty(),
-            false,
-            Map.of(),
-            joins(group),
-            Optional.empty(),
-            List.of(),
-            Optional.empty());
-    return new Select.Source.Subquery(select, Optional.empty());
+    List<ClickHouseParser.SamplingContext> sampling = first == null ? ofTable : first.sampling();
+    Select.Source from = first == null ? queries.source(table) : queries.firstTable(first);
+    List<Join> joins = joins(group);
+    add(addCommas(alias(table), commas, joins), further, joins);
+    return new Select(
+        List.of(),
+        false,
+        List.of(new Expression.Asterisk()),
+        Optional.of(from),
+        QueryBuilder.isFinal(sampling),
+        QueryBuilder.sample(sampling),
+        Optional.empty(),
+        Optional.empty(),
+        List.of(),
+        false,
+        false,
+        Optional.empty(),
+        List.of(),
+        false,
+        Optional.empty(),
+        Optional.empty(),
+        Optional.empty(),
+        false,
+        Map.of(),
+        joins,
+        Optional.empty(),
+        List.of(),
+        Optional.empty());
   }
 
   private static ClickHouseParser.AliasContext alias(ClickHouseParser.SourceContext table) {

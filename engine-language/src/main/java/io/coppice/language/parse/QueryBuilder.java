@@ -470,7 +470,7 @@ final class QueryBuilder {
         alias);
   }
 
-  private static List<String> names(ClickHouseParser.ColumnAliasesContext node) {
+  static List<String> names(ClickHouseParser.ColumnAliasesContext node) {
     return node == null ? List.of() : node.identifier().stream().map(TreeBuilder::name).toList();
   }
 

@@ -11,7 +11,7 @@ import java.util.Optional;
 /** The expressions of one UPDATE or DELETE. The table's alias is taken out of them. */
 final class RowChangeBuilder {
   private final TreeBuilder expressions;
-  private final List<String> table;
+  private final ClickHouseParser.TableNameContext table;
   private final Optional<String> alias;
 
   RowChangeBuilder(
@@ -19,7 +19,7 @@ final class RowChangeBuilder {
       ClickHouseParser.TableNameContext table,
       ClickHouseParser.TableAliasContext alias) {
     this.expressions = expressions;
-    this.table = table.identifier().stream().map(TreeBuilder::name).toList();
+    this.table = table;
     this.alias = Optional.ofNullable(alias).map(given -> TreeBuilder.named(given.getStop()));
   }
 
@@ -28,17 +28,24 @@ final class RowChangeBuilder {
     return node == null ? Literal.IntegerLiteral.of(1) : expression(node);
   }
 
-  /** Generators of SQL write the table's name or alias before each column. */
   CreateTable.Assignment assignment(ClickHouseParser.ColumnUpdateContext column) {
+    return new CreateTable.Assignment(
+        column(table, alias, column), expression(column.assignment().expression()));
+  }
+
+  /** The column that is set. Generators of SQL write the table's name or alias before it. */
+  static String column(
+      ClickHouseParser.TableNameContext name,
+      Optional<String> alias,
+      ClickHouseParser.ColumnUpdateContext column) {
+    List<String> table = name.identifier().stream().map(TreeBuilder::name).toList();
     List<String> before = column.identifier().stream().map(TreeBuilder::name).toList();
     if (!before.equals(table.subList(Math.max(0, table.size() - before.size()), table.size()))
         && !before.equals(alias.stream().toList())) {
       throw SyntaxErrors.error(
           column.getStart(), "a column of the table; a name with a dot needs quotes");
     }
-    return new CreateTable.Assignment(
-        TreeBuilder.name(column.assignment().identifier()),
-        expression(column.assignment().expression()));
+    return TreeBuilder.name(column.assignment().identifier());
   }
 
   /** Subqueries stay as they are: they cannot use the table's columns. */

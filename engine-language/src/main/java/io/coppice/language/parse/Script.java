@@ -6,7 +6,10 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.statement.Insert;
 import io.coppice.language.statement.Statement;
+import io.coppice.language.statement.Upsert;
+import java.util.List;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import org.antlr.v4.runtime.CharStream;
 import org.antlr.v4.runtime.CharStreams;
 import org.antlr.v4.runtime.CommonTokenStream;
@@ -22,6 +25,9 @@ import org.antlr.v4.runtime.misc.Interval;
  * the first empty line. Not thread-safe.
  */
 public final class Script {
+  private static final Pattern ON_CONFLICT = Pattern.compile("(?i)[\\s)]ON\\s+CONFLICT\\b");
+  private static final int MAX_CONFLICT_CHARS = 64;
+
   private final String text;
   private final CharStream chars;
   private Dialect dialect;
@@ -122,35 +128,62 @@ public final class Script {
       return Optional.of(
           new Item(statement, between(first.getStartIndex(), stop), Optional.empty()));
     }
-    ClickHouseParser.OneInsertContext tree = Parser.tree(tokens, ClickHouseParser::oneInsert);
-    TreeBuilder builder = new TreeBuilder(text, dialect);
-    Insert insert = new StatementBuilder(builder).insert(tree.insert());
-    int stop = tree.insert().getStop().getStopIndex();
-    if (dialect == Dialect.STANDARD
-        && tree.insert().VALUES() != null
-        && tokens.LT(1).getText().equals("(")) {
-      insert =
-          StandardDialect.withRows(insert, new QueryBuilder(builder).rows(Template.rows(tokens)));
-      stop = tokens.LT(-1).getStopIndex();
+    return Optional.of(insert(tokens, dialect == Dialect.STANDARD));
+  }
+
+  /**
+   * @param parsesRows whether the rows of VALUES are SQL, and no data
+   */
+  private Item insert(CommonTokenStream tokens, boolean parsesRows) {
+    while (tokens.LT(1).getText().equals(";")) {
+      tokens.consume();
     }
-    String written = between(first.getStartIndex(), stop);
+    int start = tokens.LT(1).getStartIndex();
+    ClickHouseParser.InsertContext head = Parser.tree(tokens, ClickHouseParser::oneInsert).insert();
+    TreeBuilder builder = new TreeBuilder(text, dialect);
+    List<ClickHouseParser.ArgumentsContext> rows =
+        (parsesRows || head.OR() != null)
+                && head.VALUES() != null
+                && tokens.LT(1).getText().equals("(")
+            ? Template.rows(tokens)
+            : List.of();
+    ClickHouseParser.OnConflictContext conflict =
+        !rows.isEmpty() || (head.selectUnion() != null && head.formatName() == null)
+            ? UpsertBuilder.conflict(tokens)
+            : null;
+    int stop = tokens.LT(-1).getStopIndex();
+    if (UpsertBuilder.isOne(head, conflict)) {
+      Upsert upsert = new UpsertBuilder(builder).insert(head, rows, conflict);
+      passEnd(tokens);
+      return new Item(upsert, between(start, stop), Optional.empty());
+    }
+    Insert insert = new StatementBuilder(builder).insert(head);
+    if (!rows.isEmpty()) {
+      insert = StandardDialect.withRows(insert, new QueryBuilder(builder).rows(rows));
+    }
+    String written = between(start, stop);
     if (insert.infile().isEmpty() && insert.dataFormat().isPresent()) {
       boolean values = insert.dataFormat().get().equals("Values");
-      return Optional.of(new Item(insert, written, Optional.of(data(stop + 1, values))));
+      Optional<String> data = data(stop + 1, values, !parsesRows && head.VALUES() != null);
+      return data.isPresent() ? new Item(insert, written, data) : insert(tokens(), true);
     }
+    passEnd(tokens);
+    return new Item(
+        insert,
+        written,
+        insert.source() instanceof Insert.Source.Data && insert.infile().isEmpty()
+            ? Optional.of("")
+            : Optional.empty());
+  }
+
+  /** Goes on behind an INSERT that no data follows. */
+  private void passEnd(CommonTokenStream tokens) {
     dataStart = chars.size();
     Token next = tokens.LT(1);
     if (next.getType() != Token.EOF && !next.getText().equals(";")) {
       throw SyntaxErrors.error(next, "';' or the end of the text");
     }
     advance(next.getType() == Token.EOF ? chars.size() : next.getStopIndex() + 1);
-    return Optional.of(
-        new Item(
-            insert,
-            written,
-            insert.source() instanceof Insert.Source.Data && insert.infile().isEmpty()
-                ? Optional.of("")
-                : Optional.empty()));
   }
 
   /** As {@link #next()}, for a script whose statements may change the dialect. */
@@ -205,7 +238,8 @@ public final class Script {
     return last < from ? "" : chars.getText(Interval.of(from, last));
   }
 
-  private String data(int from, boolean values) {
+  /** Empty if ON CONFLICT is heeded and follows the rows. They are no data then. */
+  private Optional<String> data(int from, boolean values, boolean heedsConflict) {
     int start = from;
     while (start < chars.size() && isBlank(codePoint(start))) {
       start++;
@@ -215,18 +249,21 @@ public final class Script {
       start++;
     }
     dataStart = start;
-    int end = values ? endOfValues(start) : endOfData(start, ownLine);
+    int end = values ? endOfValues(start, heedsConflict) : endOfData(start, ownLine);
+    if (values && end < chars.size() && codePoint(end) != ';') {
+      return Optional.empty();
+    }
     String data = between(start, end - 1);
     boolean semicolon = values && end < chars.size();
     advance(semicolon ? end + 1 : end);
-    return data;
+    return Optional.of(data);
   }
 
   private static boolean isBlank(int c) {
     return c == ' ' || c == '\t' || c == '\r';
   }
 
-  private int endOfValues(int start) {
+  private int endOfValues(int start, boolean heedsConflict) {
     int quote = 0;
     for (int i = start; i < chars.size(); i++) {
       int c = codePoint(i);
@@ -238,11 +275,17 @@ public final class Script {
         }
       } else if (c == '\'' || c == '"' || c == '`') {
         quote = c;
-      } else if (c == ';') {
+      } else if (c == ';' || (heedsConflict && (c == 'O' || c == 'o') && beginsConflict(i))) {
         return i;
       }
     }
     return chars.size();
+  }
+
+  private boolean beginsConflict(int index) {
+    return ON_CONFLICT
+        .matcher(between(index - 1, Math.min(index + MAX_CONFLICT_CHARS, chars.size() - 1)))
+        .lookingAt();
   }
 
   private int endOfData(int start, boolean ownLine) {

@@ -340,7 +340,13 @@ final class StatementBuilder {
     if (node instanceof ClickHouseParser.CommentOnContext comment) {
       return comment(comment);
     }
+    if (node instanceof ClickHouseParser.MergeRowsContext merge) {
+      return new UpsertBuilder(expressions).merge(merge);
+    }
     if (node instanceof ClickHouseParser.UpdateRowsContext update) {
+      if (update.furtherTables() != null) {
+        return new UpsertBuilder(expressions).update(update);
+      }
       RowChangeBuilder rows =
           new RowChangeBuilder(expressions, update.tableName(), update.tableAlias());
       return on(
@@ -354,6 +360,9 @@ final class StatementBuilder {
               expressions.settings(update.setting())));
     }
     ClickHouseParser.DeleteRowsContext delete = (ClickHouseParser.DeleteRowsContext) node;
+    if (delete.furtherTables() != null) {
+      return new UpsertBuilder(expressions).delete(delete);
+    }
     if (delete.WHERE() == null && delete.tableAlias() != null && delete.tableAlias().AS() == null) {
       // The word may be a condition whose WHERE is missing or mistyped.
       throw SyntaxErrors.error(delete.tableAlias().getStart(), "WHERE, or AS before an alias");

@@ -56,11 +56,16 @@ public final class Template {
   public record Cell(
       String text, int parameter, Function<IntFunction<Expression>, Expression> bind) {}
 
-  /** One of the first two is null. */
+  /** One of the first two is null. So is the last, unless the INSERT has that clause. */
   private record Tree(
       ClickHouseParser.StatementContext statement,
       ClickHouseParser.InsertContext insert,
-      List<ClickHouseParser.ArgumentsContext> rows) {}
+      List<ClickHouseParser.ArgumentsContext> rows,
+      ClickHouseParser.OnConflictContext conflict) {
+    boolean isUpsert() {
+      return insert != null && UpsertBuilder.isOne(insert, conflict);
+    }
+  }
 
   /**
    * Parses one statement.
@@ -90,6 +95,7 @@ public final class Template {
     if (tree != null) {
       List<ParseTree> roots = new ArrayList<>(tree.rows());
       roots.add(tree.insert() == null ? tree.statement() : tree.insert());
+      Optional.ofNullable(tree.conflict()).ifPresent(roots::add);
       ParameterUse.find(roots).forEach((token, use) -> uses.put(indexes.get(token), use));
     }
   }
@@ -128,7 +134,8 @@ public final class Template {
           new Tree(
               Parser.wholeTree(stream, ClickHouseParser::oneStatement).statement(),
               null,
-              List.of());
+              List.of(),
+              null);
     } else {
       ClickHouseParser.InsertContext insert =
           Parser.tree(stream, ClickHouseParser::oneInsert).insert();
@@ -140,8 +147,9 @@ public final class Template {
         }
         return null;
       }
-      parsed =
-          new Tree(null, insert, values && insert.selectUnion() == null ? rows(stream) : List.of());
+      List<ClickHouseParser.ArgumentsContext> rows =
+          values && insert.selectUnion() == null ? rows(stream) : List.of();
+      parsed = new Tree(null, insert, rows, UpsertBuilder.conflict(stream));
     }
     while (stream.LT(1).getText().equals(";")) {
       stream.consume();
@@ -203,6 +211,12 @@ public final class Template {
       return plain.get();
     }
     Tree named = named(values);
+    if (named.isUpsert()) {
+      return new Script.Item(
+          new UpsertBuilder(builder(values)).insert(named.insert(), named.rows(), named.conflict()),
+          text,
+          Optional.empty());
+    }
     StatementBuilder builder = new StatementBuilder(builder(values));
     return new Script.Item(
         named.insert() == null
@@ -226,9 +240,11 @@ public final class Template {
         text, bound ? dialect : Dialect.CLICKHOUSE, place -> values.apply(indexes.get(place)));
   }
 
-  /** The rows of an INSERT … VALUES that has parameters; none for other statements. */
+  /**
+   * The rows of an INSERT … VALUES that has parameters; none for an upsert or another statement.
+   */
   public List<List<Cell>> rows() {
-    return plain.isPresent()
+    return plain.isPresent() || tree.isUpsert()
         ? List.of()
         : tree.rows().stream()
             .map(row -> row.direction().stream().map(this::cell).toList())

@@ -27,6 +27,7 @@ import io.coppice.language.statement.TableName;
 import io.coppice.language.statement.TruncateTable;
 import io.coppice.language.statement.UndropTable;
 import io.coppice.language.statement.UpdateRows;
+import io.coppice.language.statement.Upsert;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -81,6 +82,8 @@ public abstract class StatementRewriter {
           table(s.table()), in(s.partition()), expression(s.where()), s.settings());
     } else if (statement instanceof UpdateRows s) {
       return new UpdateRows(table(s.table()), update(s.update()), s.settings());
+    } else if (statement instanceof Upsert s) {
+      return s.with(table(s.table()), query(s.source()), this::expression);
     } else if (statement instanceof OptimizeTable s) {
       return new OptimizeTable(
           table(s.table()),

@@ -53,6 +53,7 @@ public sealed interface Statement
         TruncateTable,
         TruncateTables,
         UpdateRows,
+        Upsert,
         UseDatabase {
 
   /** ClickHouse's canonical text, without a newline or semicolon at the end. */

@@ -32,6 +32,7 @@ import io.coppice.language.statement.TableKind;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.statement.TruncateTable;
 import io.coppice.language.statement.UpdateRows;
+import io.coppice.language.statement.Upsert;
 import io.coppice.parts.expression.Functions;
 import io.coppice.parts.function.FunctionDeclaration.Trait;
 import io.coppice.query.analyze.ObjectCalls;
@@ -232,6 +233,11 @@ public final class StatementRules {
 
   public void update(UpdateRows update) {
     definitions().alter(new Alter(update.table(), List.of(update.update()), Map.of()));
+  }
+
+  /** Its columns are known only when it is bound. It then needs what its plain statements do. */
+  public void upsert(Upsert upsert) {
+    requireShown(path(upsert.table()));
   }
 
   public void optimize(OptimizeTable optimize) {

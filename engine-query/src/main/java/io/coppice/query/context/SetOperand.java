@@ -39,8 +39,8 @@ public final class SetOperand {
     this.small = subject.takesListOf(columns);
   }
 
-  /** Adds the rows of a batch's columns, which are borrowed. */
-  public void add(List<BatchColumn> batch, int rows) {
+  /** Adds the rows of a batch's columns, which are borrowed. Returns those that are new members. */
+  public int[] add(List<BatchColumn> batch, int rows) {
     List<Values> values = valuesOf(columns, batch, rows);
     int[] fresh = members.addValues(values, rows);
     small &=
@@ -50,6 +50,7 @@ public final class SetOperand {
     if (small && fresh.length > 0) {
       QueryConstants.members(columns, values, fresh, subject).forEach(constants::add);
     }
+    return fresh;
   }
 
   /** Ends adding, and gives the list or the set. */

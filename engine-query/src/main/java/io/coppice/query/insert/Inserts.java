@@ -61,6 +61,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.zip.ZipException;
 import org.apache.arrow.vector.FieldVector;
@@ -261,6 +262,28 @@ public final class Inserts {
       InsertRoute table, StorageInsert begun, List<ColumnDefinition> columns) {
     return RestrictedInsert.of(context, table, begun)
         .ofColumns(columns.stream().map(ColumnDefinition::name).toList());
+  }
+
+  /**
+   * Begins an insert of an upsert into its transaction. It is never deduplicated.
+   *
+   * @param feedsViews false for rows that the table has had already
+   */
+  public StorageInsert beginOfUpsert(
+      TableName name,
+      List<ColumnDefinition> columns,
+      boolean feedsViews,
+      Function<InsertRoute, InsertSettings> settings) {
+    InsertRoute table = route(name);
+    InsertSettings how = settings.apply(table);
+    StorageInsert begun =
+        feedsViews ? table.begin(how) : table.beginAlone(how, InsertOptions.of(context.settings()));
+    return ofColumns(table, begun, columns).withoutDeduplication();
+  }
+
+  /** Whether the settings let a table know a repeated insert. */
+  public boolean namesRows() {
+    return token().isPresent() || sequence().isPresent();
   }
 
   private StorageInsert begin(InsertRoute table) {

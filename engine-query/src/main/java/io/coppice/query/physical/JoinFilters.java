@@ -125,22 +125,29 @@ final class JoinFilters {
     for (int i = 0; i < spec.keys().size(); i++) {
       JoinSpec.Key key = spec.keys().get(i);
       OutputColumn stored = spec.stored().get(key.right());
-      if (key.nullSafe() || !ProbedRead.isExact(stored.type().bare())) {
+      DataType type = stored.type().bare();
+      boolean tested = filtered && ProbedRead.isExact(type);
+      if (key.nullSafe() || !(ProbedRead.isExact(type) || (!storesRows && servesIndexes(type)))) {
         continue;
       }
       List<ProbedRead> reads =
           ProbedRead.of(join.left(), condition.keys().get(i).left(), storesRows).stream()
               .filter(one -> !excluded.contains(one.read()))
-              .filter(one -> one.isIndexed() || filtered && one.testsRows())
-              .filter(one -> typeOf(one).bare().equals(stored.type().bare()))
+              .filter(one -> one.isIndexed() || tested && one.testsRows())
+              .filter(one -> typeOf(one).bare().equals(type))
               .toList();
       if (!reads.isEmpty()) {
         table.build();
         if (!table.hasSpilled()) {
-          add(reads, table, key.right(), filtered ? Optional.of(join.right()) : Optional.empty());
+          add(reads, table, key.right(), tested ? Optional.of(join.right()) : Optional.empty());
         }
       }
     }
+  }
+
+  /** The further types of a unique key whose values choose granules. */
+  private static boolean servesIndexes(DataType type) {
+    return type.isDateTime64() || (type.isDecimal() && type.widthBytes() <= Long.BYTES);
   }
 
   /** Whether the keys of a join filter a read below a node. */

@@ -72,7 +72,8 @@ public final class EarlierChanges {
           storage.awaitParts(context.settings());
         }
         if (storage.awaitMutations(
-                changesResult(context, statement, table, read), context.settings())
+                change -> changesResult(context, statement, table, read).test(change),
+                context.settings())
             && inTransaction) {
           throw EngineException.of(
               ErrorCode.SERIALIZATION_ERROR,

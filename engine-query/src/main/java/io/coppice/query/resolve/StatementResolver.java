@@ -19,6 +19,7 @@ import io.coppice.language.statement.Select;
 import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.statement.UpdateRows;
+import io.coppice.language.statement.Upsert;
 import io.coppice.query.analyze.KnownColumns;
 import io.coppice.query.analyze.ObjectCalls;
 import io.coppice.query.analyze.QualifiedNames;
@@ -69,7 +70,7 @@ public final class StatementResolver {
    */
   public static Statement resolve(
       Context context, Statement given, boolean entersHere, Predicate<Statement> logs) {
-    if (given instanceof Query || given instanceof Insert) {
+    if (given instanceof Query || given instanceof Insert || given instanceof Upsert) {
       return SecretColumns.named(given);
     }
     Statement statement =

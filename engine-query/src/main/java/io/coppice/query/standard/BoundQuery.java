@@ -5,6 +5,7 @@ import io.coppice.language.expression.Expression.Aliased;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.statement.Join;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Select;
 import io.coppice.language.type.PlainType;
@@ -133,30 +134,47 @@ record BoundQuery(Select select, List<Field> fields, boolean plain) {
 
   /** Some items of those rows of a plain SELECT that pass one more condition. */
   static Select filtered(Select all, List<Expression> items, Expression condition) {
+    Expression where =
+        all.where()
+            .<Expression>map(own -> FunctionCall.operator("and", own, condition))
+            .orElse(condition);
+    return joined(all, all.joins(), Optional.of(where), Optional.empty())
+        .withItems(all.with(), items);
+  }
+
+  /** This query, which is plain and unordered, with the first row for each value of some keys. */
+  BoundQuery firstRowOfEach(List<Value> keys) {
+    Select.LimitBy first =
+        new Select.LimitBy(
+            Literal.IntegerLiteral.of(1), Optional.empty(), keys.stream().map(Value::sql).toList());
+    return new BoundQuery(
+        joined(select, select.joins(), select.where(), Optional.of(first)), fields, false);
+  }
+
+  /** The first table and the settings of a SELECT, with other clauses and no items. */
+  static Select joined(
+      Select from, List<Join> joins, Optional<Expression> where, Optional<Select.LimitBy> limitBy) {
     return new Select(
-        all.with(),
+        from.with(),
         false,
-        items,
-        all.from(),
-        all.finalRead(),
-        all.sample(),
-        all.prewhere(),
-        Optional.of(
-            all.where()
-                .<Expression>map(own -> FunctionCall.operator("and", own, condition))
-                .orElse(condition)),
+        List.of(),
+        from.from(),
+        from.finalRead(),
+        from.sample(),
+        from.prewhere(),
+        where,
         List.of(),
         false,
         false,
         Optional.empty(),
         List.of(),
         false,
-        Optional.empty(),
+        limitBy,
         Optional.empty(),
         Optional.empty(),
         false,
-        all.settings(),
-        all.joins(),
+        from.settings(),
+        joins,
         Optional.empty(),
         List.of(),
         Optional.empty());

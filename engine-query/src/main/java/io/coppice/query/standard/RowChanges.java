@@ -228,9 +228,7 @@ final class RowChanges {
     Map<String, Value> values = new LinkedHashMap<>();
     for (CreateTable.Assignment set : update.assignments()) {
       ColumnDefinition column = table.column(set.column());
-      if (isDefault(set.expression()) && table.types().containsKey(table.spelled("default"))) {
-        throw Refusals.unsupported("DEFAULT as a value in a table that has a column of this name");
-      }
+      requireOneDefault(table, set.expression());
       if (values.put(column.name(), updated(expressions, set.expression(), column)) != null) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS, "UPDATE sets column %s twice", column.name());
@@ -239,6 +237,20 @@ final class RowChanges {
     if (scope.isUsedBySubquery()) {
       throw Refusals.unsupported("a subquery in SET that uses the changed row");
     }
+    return new Alter.Update(
+        assignments(table, values),
+        update.partition().map(this::partition),
+        condition(table, update.where()));
+  }
+
+  static void requireOneDefault(TargetTable table, Expression value) {
+    if (isDefault(value) && table.types().containsKey(table.spelled("default"))) {
+      throw Refusals.unsupported("DEFAULT as a value in a table that has a column of this name");
+    }
+  }
+
+  /** The SET that stores some values, and checks the table's constraints. */
+  List<CreateTable.Assignment> assignments(TargetTable table, Map<String, Value> values) {
     Map<String, Value> checked = new LinkedHashMap<>(values);
     for (CreateTable.Constraint constraint : table.create().constraints()) {
       if (!constraint.assume()) {
@@ -249,14 +261,11 @@ final class RowChanges {
                     checked.put(first, checked(constraint, check, values, checked.get(first))));
       }
     }
-    return new Alter.Update(
-        Stream.concat(
-                checked.entrySet().stream()
-                    .map(set -> new CreateTable.Assignment(set.getKey(), set.getValue().sql())),
-                kept(table, values.keySet()))
-            .toList(),
-        update.partition().map(this::partition),
-        condition(table, update.where()));
+    return Stream.concat(
+            checked.entrySet().stream()
+                .map(set -> new CreateTable.Assignment(set.getKey(), set.getValue().sql())),
+            kept(table, values.keySet()))
+        .toList();
   }
 
   /**
@@ -345,22 +354,28 @@ final class RowChanges {
   }
 
   /** A constant must fail only if a row gets it. throwIf keeps it from being computed early. */
-  private Value late(Value value) {
+  Value late(Value value) {
     return binding.calls.after(binding.calls.call("throwIf", Value.of(0)), value);
   }
 
   private Value updated(ExpressionBinder expressions, Expression written, ColumnDefinition column) {
-    if (isDefault(written) || !column.type().canBecomeNullable()) {
-      return binding.conversions.exact(assigned(binding, expressions, written, column));
+    return isDefault(written)
+        ? binding.conversions.exact(assigned(binding, expressions, written, column))
+        : updated(expressions.bind(written), column);
+  }
+
+  /** A value as a column stores it. A NULL fails only if a row gets it. */
+  Value updated(Value given, ColumnDefinition column) {
+    if (!column.type().canBecomeNullable()) {
+      return binding.conversions.exact(
+          binding.conversions.stored(given, column.name(), column.type()));
     }
-    Value value =
-        binding.conversions.exact(
-            binding.conversions.cast(expressions.bind(written), column.type().bare()));
+    Value value = binding.conversions.exact(binding.conversions.cast(given, column.type().bare()));
     return binding.conversions.stored(
         value.nullable() ? late(value) : value, column.name(), column.type());
   }
 
-  private static boolean isDefault(Expression written) {
+  static boolean isDefault(Expression written) {
     return written instanceof Identifier word && word.name().equalsIgnoreCase("DEFAULT");
   }
 

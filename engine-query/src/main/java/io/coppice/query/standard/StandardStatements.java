@@ -32,6 +32,7 @@ import io.coppice.language.statement.Show;
 import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.statement.UpdateRows;
+import io.coppice.language.statement.Upsert;
 import io.coppice.language.statement.UseDatabase;
 import io.coppice.query.context.Context;
 import java.util.LinkedHashMap;
@@ -146,8 +147,9 @@ public final class StandardStatements {
   }
 
   /**
-   * The context with the settings that a translation needs. An UPDATE or DELETE of a plain table
-   * gets a transaction of its own, because a value that fails must leave all rows as they were.
+   * The context with the settings that a translation needs. An UPDATE, DELETE or upsert of a plain
+   * table gets a transaction of its own, because a value that fails must leave all rows as they
+   * were.
    *
    * @param logged whether the statement goes through the log of a Replicated database
    */
@@ -172,6 +174,9 @@ public final class StandardStatements {
     all.putIfAbsent(FormatKeys.COPPICE_FORMER_SCHEMA_INFERENCE.name(), OFF);
     all.putIfAbsent(FormatKeys.COPPICE_INFER_STANDARD_TIMES.name(), ON);
 
+    if (named instanceof Upsert upsert) {
+      UpsertBinder.requireTarget(context, upsert);
+    }
     if (!logged
         && changed(named)
             .filter(name -> !context.isOfSession(name))
@@ -181,16 +186,22 @@ public final class StandardStatements {
             .isPresent()) {
       all.put(ChangeKeys.IMPLICIT_TRANSACTION.name(), ON);
     }
-    return StandardValues.hasRows(named) ? context.under(all).readingWhole() : context.under(all);
+    return StandardValues.hasRows(named) || named instanceof Upsert
+        ? context.under(all).readingWhole()
+        : context.under(all);
   }
 
-  static boolean isPlain(CreateTable table) {
+  /** Whether a transaction can change the rows of a table. */
+  public static boolean isPlain(CreateTable table) {
     String engine = table.engineName();
     return engine.endsWith("MergeTree") && !engine.startsWith("Replicated");
   }
 
-  /** The table of an UPDATE or a DELETE. */
+  /** The table of an UPDATE, a DELETE or an upsert. */
   public static Optional<TableName> changed(Statement statement) {
+    if (statement instanceof Upsert upsert) {
+      return Optional.of(upsert.table());
+    }
     return statement instanceof UpdateRows update
         ? Optional.of(update.table())
         : statement instanceof DeleteRows delete ? Optional.of(delete.table()) : Optional.empty();
@@ -222,7 +233,7 @@ public final class StandardStatements {
     new StatementWarnings(context).ofMovedTimes(statement);
   }
 
-  /** The statement in ClickHouse's dialect. */
+  /** The statement in ClickHouse's dialect. An upsert stays as it is, for {@link UpsertBinder}. */
   public static Statement bound(Context context, Statement statement, boolean logged) {
     changed(statement).ifPresent(table -> requireAtomic(context, table));
     Statement translation = translated(context, statement, !logged);

@@ -16,6 +16,7 @@ import io.coppice.language.statement.Select;
 import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.statement.TruncateTable;
+import io.coppice.language.statement.Upsert;
 import io.coppice.language.type.DataType;
 import io.coppice.query.clause.AggregatePlan;
 import io.coppice.query.context.Context;
@@ -150,6 +151,9 @@ record StatementWarnings(Context context) {
   private Stream<TableName> changed(Statement statement) {
     if (statement instanceof TruncateTable truncate) {
       return Stream.of(truncate.table());
+    } else if (statement instanceof Upsert upsert
+        && upsert.cases().stream().noneMatch(Upsert.When::changesRow)) {
+      return Stream.empty();
     } else if (statement instanceof Alter alter) {
       return alter.commands().stream()
           .filter(command -> !fillsNewColumns(alter, command))

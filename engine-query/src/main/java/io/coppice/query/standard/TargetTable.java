@@ -100,10 +100,26 @@ record TargetTable(TableName name, CreateTable create, List<ColumnDefinition> co
     return AddedChecks.conditions(create);
   }
 
+  /** The columns of some names, each of which may come once. No name means all that take values. */
+  List<ColumnDefinition> listed(List<String> names) {
+    if (names.isEmpty()) {
+      return columns.stream().filter(one -> one.defaultKind() == DefaultKind.DEFAULT).toList();
+    }
+    List<ColumnDefinition> found = new ArrayList<>();
+    for (String written : names) {
+      ColumnDefinition column = column(written);
+      if (found.contains(column)) {
+        throw EngineException.of(
+            ErrorCode.DUPLICATE_COLUMN, "column %s gets a value twice", column.name());
+      }
+      found.add(column);
+    }
+    return found;
+  }
+
   /** The columns that an INSERT lists. It must list those that are NOT NULL and have no default. */
   List<ColumnDefinition> inserted(List<Insert.InsertColumn> listed) {
-    List<ColumnDefinition> plain =
-        columns.stream().filter(column -> column.defaultKind() == DefaultKind.DEFAULT).toList();
+    List<ColumnDefinition> plain = listed(List.of());
     List<ColumnDefinition> found = new ArrayList<>(listed.isEmpty() ? plain : List.of());
     for (Insert.InsertColumn element : listed) {
       if (element instanceof Insert.InsertColumn.AllExcept all) {

@@ -25,6 +25,7 @@ import io.coppice.language.statement.TransactionControl;
 import io.coppice.language.statement.TruncateTable;
 import io.coppice.language.statement.TruncateTables;
 import io.coppice.language.statement.UpdateRows;
+import io.coppice.language.statement.Upsert;
 import io.coppice.query.access.UserErrors;
 import io.coppice.query.context.Context;
 import io.coppice.query.exec.ReadProgress;
@@ -169,7 +170,7 @@ public final class SessionTransaction {
     if (open.isPresent()) {
 
       StatementResult result = run(open.get(), context, statement, work);
-      if (statement instanceof Insert
+      if ((statement instanceof Insert || statement instanceof Upsert)
           && !context.access().readsAll()
           && context.read().hasHiddenValues()) {
         hideValues(open.get(), context);
@@ -297,6 +298,7 @@ public final class SessionTransaction {
     return statement instanceof Insert
         || statement instanceof DeleteRows
         || statement instanceof UpdateRows
+        || statement instanceof Upsert
         || statement instanceof TruncateTable
         || statement instanceof TruncateTables
         || (statement instanceof OnCluster on && changesRows(on.statement()))

@@ -55,6 +55,7 @@ import io.coppice.language.statement.TruncateTable;
 import io.coppice.language.statement.TruncateTables;
 import io.coppice.language.statement.UndropTable;
 import io.coppice.language.statement.UpdateRows;
+import io.coppice.language.statement.Upsert;
 import io.coppice.language.statement.UseDatabase;
 import io.coppice.query.access.StatementRules;
 import io.coppice.query.analyze.Descriptions;
@@ -167,6 +168,11 @@ public final class StatementDeclarations {
                 (run, update) ->
                     new TableStatements(run.context().withFormerTypes(new FormerTypes()))
                         .update(update, run.countsChanges())),
+        declare(Upsert.class, CHANGE, NONE)
+            .needs(StatementRules::upsert)
+            .runs(
+                (run, upsert) ->
+                    StatementResult.written(new UpsertStatements(run.context()).run(upsert))),
         declare(TruncateTable.class, DDL, CLUSTER_OR_DATABASE)
             .needs(StatementRules::truncate)
             .does((context, truncate) -> new TableStatements(context).truncate(truncate)),

@@ -55,6 +55,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.apache.arrow.memory.BufferAllocator;
 
@@ -378,7 +379,11 @@ public final class EngineResources {
 
   /** Commits the rows of appenders that their owners have not closed. */
   public void closeAppenders() {
-    for (Appender appender : appenders) {
+    closeAppenders(any -> true);
+  }
+
+  public void closeAppenders(Predicate<Appender> chosen) {
+    for (Appender appender : appenders.stream().filter(chosen).toList()) {
       try {
         appender.close();
       } catch (EngineException e) {

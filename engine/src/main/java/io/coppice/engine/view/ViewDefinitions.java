@@ -62,11 +62,13 @@ public final class ViewDefinitions {
     return queries.isPresent();
   }
 
-  private ViewQueries queries() {
+  /** Throws if they are not on the class path. */
+  public ViewQueries queries() {
     return queries.orElseThrow(
         () ->
             new EngineException(
-                ErrorCode.NOT_IMPLEMENTED, "views need the module engine-query on the class path"));
+                ErrorCode.NOT_IMPLEMENTED,
+                "views and upserts need the module engine-query on the class path"));
   }
 
   /** Runs the query of a materialized view over new rows. */
