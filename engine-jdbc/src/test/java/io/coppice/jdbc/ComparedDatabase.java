@@ -102,6 +102,10 @@ final class ComparedDatabase implements AutoCloseable {
     return lastError;
   }
 
+  void noteError(SQLException error) {
+    lastError = error;
+  }
+
   /**
    * The rows of a query, the count of a change, or {@link #ERROR}. Rows are sorted unless the
    * statement ends in an ORDER BY.
@@ -109,7 +113,7 @@ final class ComparedDatabase implements AutoCloseable {
   String answer(String sql) {
     try (Statement statement = connection.createStatement()) {
       if (!statement.execute(sql)) {
-        return sql.matches("(?is)(INSERT|UPDATE|DELETE).*")
+        return sql.matches("(?is)(INSERT|UPDATE|DELETE|MERGE).*")
             ? statement.getUpdateCount() + " changed"
             : "done";
       }

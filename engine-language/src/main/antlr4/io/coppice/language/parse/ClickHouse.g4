@@ -297,10 +297,10 @@ insert
     (FUNCTION tableFunction (PARTITION BY expression)? | tableName (AS as=identifier)?) insertColumns?
     (FROM INFILE STRING (COMPRESSION STRING)?)?
     (SETTINGS setting (',' setting)*)?
-    (VALUES | FORMAT formatName | selectUnion (FORMAT formatName)?)?
+    (VALUES | FORMAT formatName | selectUnion (FORMAT formatName | onConflict)?)?
   ;
 
-// It follows the rows of an INSERT, which are read apart.
+// It may also follow the rows of VALUES, which are read apart.
 onConflict
   : ON conflict=ID columnAliases? doing=ID
     (nothing=ID | UPDATE SET columnUpdate (',' columnUpdate)* (WHERE expression)?)

@@ -147,10 +147,7 @@ public final class Script {
                 && tokens.LT(1).getText().equals("(")
             ? Template.rows(tokens)
             : List.of();
-    ClickHouseParser.OnConflictContext conflict =
-        !rows.isEmpty() || (head.selectUnion() != null && head.formatName() == null)
-            ? UpsertBuilder.conflict(tokens)
-            : null;
+    ClickHouseParser.OnConflictContext conflict = UpsertBuilder.conflict(head, rows, tokens);
     int stop = tokens.LT(-1).getStopIndex();
     if (UpsertBuilder.isOne(head, conflict)) {
       Upsert upsert = new UpsertBuilder(builder).insert(head, rows, conflict);

@@ -149,7 +149,7 @@ public final class Template {
       }
       List<ClickHouseParser.ArgumentsContext> rows =
           values && insert.selectUnion() == null ? rows(stream) : List.of();
-      parsed = new Tree(null, insert, rows, UpsertBuilder.conflict(stream));
+      parsed = new Tree(null, insert, rows, UpsertBuilder.conflict(insert, rows, stream));
     }
     while (stream.LT(1).getText().equals(";")) {
       stream.consume();

@@ -25,11 +25,14 @@ final class UpsertBuilder {
     this.queries = new QueryBuilder(expressions);
   }
 
-  /** Reads the ON CONFLICT behind the rows of an INSERT; null if none comes next. */
-  static ClickHouseParser.OnConflictContext conflict(CommonTokenStream tokens) {
-    return tokens.LA(1) == ClickHouseParser.ON
+  /** The ON CONFLICT of an INSERT, or null. One that follows some rows of VALUES is read here. */
+  static ClickHouseParser.OnConflictContext conflict(
+      ClickHouseParser.InsertContext insert,
+      List<ClickHouseParser.ArgumentsContext> rows,
+      CommonTokenStream tokens) {
+    return !rows.isEmpty() && tokens.LA(1) == ClickHouseParser.ON
         ? Parser.tree(tokens, ClickHouseParser::onConflict)
-        : null;
+        : insert.onConflict();
   }
 
   /**

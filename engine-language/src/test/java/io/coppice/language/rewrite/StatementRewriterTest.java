@@ -59,6 +59,7 @@ class StatementRewriterTest {
       SOURCE(CLICKHOUSE(TABLE 's')) LAYOUT(FLAT()) LIFETIME(0)
       DELETE FROM tb IN PARTITION tuple(fn(1)) WHERE fn(a)
       UPDATE tb SET a = fn(a) WHERE fn(b)
+      MERGE INTO tb USING s ON fn(a) WHEN MATCHED AND fn(b) THEN UPDATE SET a = fn(a)
       OPTIMIZE TABLE tb PARTITION tuple(fn(1))
       TRUNCATE TABLE tb
       DROP TABLE tb, tb2

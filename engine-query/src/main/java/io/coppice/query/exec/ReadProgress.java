@@ -174,9 +174,9 @@ public final class ReadProgress {
     return root().checksView;
   }
 
-  /** Notes that the statement only gives its rows to the client. */
+  /** Notes that the statement only gives its rows to the client, or that their order is free. */
   public void noteOnlyAnswers() {
-    onlyAnswers = true;
+    root().onlyAnswers = true;
   }
 
   /** Whether the rows may go into a table, where their order decides which of them stay. */

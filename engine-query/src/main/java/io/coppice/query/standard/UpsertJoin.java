@@ -251,6 +251,7 @@ final class UpsertJoin {
             .filter(
                 column -> rows.fields().stream().noneMatch(one -> one.name().equals(column.name())))
             .filter(column -> key.contains(column.name()) || mayBeRead(column.name()))
+            .filter(column -> !(column.type().isArray() && TargetTable.needsValue(column)))
             .toList();
     if (omitted.isEmpty()) {
       return rows;

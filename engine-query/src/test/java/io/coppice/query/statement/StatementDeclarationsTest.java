@@ -40,6 +40,7 @@ class StatementDeclarationsTest {
       INSERT INTO t SELECT 1
       DELETE FROM t @ WHERE a = 1
       UPDATE t @ SET a = 1 WHERE a = 2
+      INSERT OR IGNORE INTO t VALUES (1)
       TRUNCATE TABLE t @
       OPTIMIZE TABLE t @ FINAL
       ALTER TABLE t @ ADD COLUMN b Int8

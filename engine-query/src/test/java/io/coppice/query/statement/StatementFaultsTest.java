@@ -52,6 +52,15 @@ class StatementFaultsTest {
   private static final String THREE =
       " SELECT number + 100, number % 3, number, 'n' FROM numbers(6)";
 
+  /** Statements of standard SQL. */
+  private static final List<String> WITH_UNIQUE_KEY =
+      List.of(
+          "INSERT INTO q VALUES (3, 1, 0), (4, 2, 0)",
+          "UPDATE q SET v = v + 1",
+          "INSERT INTO q VALUES (1, 1, 5), (3, 2, 5) ON CONFLICT DO UPDATE SET v = excluded.v",
+          "INSERT OR REPLACE INTO q VALUES (1, 2, 5), (3, 2, 5)",
+          "BEGIN;\nDELETE FROM q WHERE k = 1;\nINSERT INTO q VALUES (1, 2, 0);\nCOMMIT");
+
   /** Statements, each after those that it needs, with {@code ;} between. */
   private static final List<String> WHOLE =
       List.of(
@@ -381,11 +390,7 @@ class StatementFaultsTest {
   @Test
   @Tag("extended")
   void soItDoesWithAUniqueKey() throws IOException {
-    for (String statement :
-        List.of(
-            "INSERT INTO q VALUES (3, 1, 0), (4, 2, 0)",
-            "UPDATE q SET v = v + 1",
-            "BEGIN;\nDELETE FROM q WHERE k = 1;\nINSERT INTO q VALUES (1, 2, 0);\nCOMMIT")) {
+    for (String statement : WITH_UNIQUE_KEY) {
       String on = "SET standard_sql = 1;\n";
       trySteps(
           Site.plain(FIRST_SEED),
@@ -487,7 +492,7 @@ class StatementFaultsTest {
   void everyKindOfStatementIsTriedOrHasItsReason() {
     Set<String> known = new HashSet<>();
     LEFT_OUT.keySet().forEach(names -> known.addAll(List.of(names.split(" "))));
-    for (String script : Stream.concat(all().stream(), MOVES.stream()).toList()) {
+    for (String script : Stream.of(all(), MOVES, WITH_UNIQUE_KEY).flatMap(List::stream).toList()) {
       for (String sql : script.split(";\\s")) {
         Statement statement = Script.one(sql).statement();
         known.add(statement.getClass().getSimpleName());

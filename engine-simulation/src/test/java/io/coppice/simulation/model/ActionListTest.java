@@ -181,7 +181,10 @@ class ActionListTest {
       for (Action action : Actions.ALL) {
         if (action.template.matches("[A-Z]{2}.*") && !action.name.equals("CREATE TABLE")) {
           draws.at("a", 0, "t");
-          String text = draws.fill(action.template).replaceFirst(" VALUES .*", " VALUES");
+          String text = draws.fill(action.template);
+          if (!action.name.matches(UpsertActions.NAMES)) {
+            text = text.replaceFirst(" VALUES .*", " VALUES");
+          }
           examples.add(Parser.statement(action.is(Trait.COMMAND) ? "ALTER TABLE t " + text : text));
         }
       }

@@ -8,6 +8,7 @@ final class Actions {
   /** A line is of the first action whose template it matches. */
   static final List<Action> ALL =
       Stream.of(
+              UpsertActions.all(),
               InsertActions.all(),
               RowActions.all(),
               SchemaActions.ALL,

@@ -106,6 +106,14 @@ final class Draws {
   String fill(String template) {
     renaming = template.contains("RENAME COLUMN");
     inBlocks = template.contains("{blockRows}");
+    if (template.contains("{keyedRows}")) {
+      // Standard SQL needs a value for a column that has neither a default nor NULL.
+      insertColumns =
+          variable(field -> field.kind() == Kind.DEFAULT)
+              .filter(field -> (field.formula().isEmpty() && !field.nullable()) || chance(0.6))
+              .map(Field::name)
+              .toList();
+    }
     return Action.PLACEHOLDER
         .matcher(template)
         .replaceAll(name -> Matcher.quoteReplacement(draw(name.group(1))));
@@ -154,6 +162,10 @@ final class Draws {
 
   private boolean varies() {
     return state().tables.values().stream().anyMatch(one -> one.varies);
+  }
+
+  boolean hasUniqueKey() {
+    return versions().anyMatch(one -> one.uniqueKey);
   }
 
   boolean hasTtl() {
@@ -230,6 +242,13 @@ final class Draws {
 
       case "columns" -> insertColumns();
       case "rows" -> rows(inBlocks ? 3 + random.nextInt(2) : 1 + random.nextInt(4));
+      case "neededColumns" -> listedColumns();
+      case "keyedRows" ->
+          Stream.generate(this::key)
+              .limit(1 + random.nextInt(4))
+              .distinct()
+              .map(key -> row(key, summand()))
+              .collect(Collectors.joining(", "));
       case "tokenName" -> token();
       case "andToken" -> chance(0.65) ? ", insert_deduplication_token = '" + token() + "'" : "";
       case "sequenceNumber" -> sequence();
@@ -336,6 +355,10 @@ final class Draws {
             .filter(field -> chance(isTime(field.name()) ? 0.95 : 0.75))
             .map(Field::name)
             .toList();
+    return listedColumns();
+  }
+
+  private String listedColumns() {
     return Stream.concat(Stream.of("k", "v", "s"), insertColumns.stream())
         .collect(Collectors.joining(", "));
   }

@@ -5,7 +5,7 @@ enum Feature {
   /** Inserts and background work, which every script has. */
   BASIC,
   MUTATIONS,
-  /** UPDATE and DELETE FROM. A plain table writes patch parts for them. */
+  /** UPDATE, DELETE FROM and upserts. A plain table writes patch parts for them. */
   PATCHES,
   COLUMNS,
   DEFAULTS,

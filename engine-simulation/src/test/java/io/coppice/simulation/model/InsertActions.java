@@ -309,6 +309,10 @@ final class InsertActions {
         });
   }
 
+  static void appendUpserts(Client client) {
+    append(client, client.table().appender(columnsOf(client).withUpserts()));
+  }
+
   private static void append(Client client, Appender appender) {
     client.call(
         engine -> {

@@ -26,7 +26,8 @@ final class Inserts {
   private Inserts() {}
 
   static List<String> columns(Line.Call call) {
-    return call.get("columns").isEmpty() ? VIEW_COLUMNS : List.of(call.get("columns").split(", "));
+    String listed = call.get("columns") + call.get("neededColumns");
+    return listed.isEmpty() ? VIEW_COLUMNS : List.of(listed.split(", "));
   }
 
   /** The rows after VALUES; none for another statement. */
@@ -34,7 +35,10 @@ final class Inserts {
     List<String> columns = columns(call);
     List<Map<String, Long>> rows = new ArrayList<>();
     for (MatchResult tuple :
-        TUPLE.matcher(call.get("rows") + call.get("producedRows")).results().toList()) {
+        TUPLE
+            .matcher(call.get("rows") + call.get("producedRows") + call.get("keyedRows"))
+            .results()
+            .toList()) {
       String[] values = tuple.group(1).split(", ");
       Map<String, Long> row = new TreeMap<>();
       for (int i = 0; i < values.length; i++) {
@@ -68,6 +72,14 @@ final class Inserts {
       if (feedsView(change.state(), change.get("table")) && (atomic || change.completes())) {
         feed(change, piece);
       }
+    }
+  }
+
+  /** Stores rows and feeds the view, in one commit. */
+  static void atomically(Change change, List<Map<String, Long>> rows) {
+    store(change, rows);
+    if (feedsView(change.state(), change.get("table"))) {
+      feed(change, rows);
     }
   }
 

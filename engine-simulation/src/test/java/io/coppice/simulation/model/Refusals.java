@@ -77,6 +77,8 @@ final class Refusals {
           lasting(
               "^UNKNOWN_IDENTIFIER .*unknown column",
               "The column is gone, or an index, projection or TTL needs it."),
+          lasting("is NOT NULL, and needs a value", "Standard SQL does not store NULL as 0."),
+          lasting("needs a unique key, which", "Another table has taken the name."),
           lasting("would have two rows with the primary key", "The key is unique."),
           lasting(
               "^ARGUMENT_OUT_OF_BOUND producer",

@@ -159,7 +159,7 @@ final class RowActions {
       State after = i + 1 < writes.size() ? writes.get(i + 1).source() : transaction.view();
       Line line = writes.get(i).step().line();
       boolean findsNoRow =
-          line.has("ALTER UPDATE|ALTER DELETE|UPDATE|DELETE FROM")
+          line.has("ALTER UPDATE|ALTER DELETE|UPDATE|DELETE FROM|" + UpsertActions.NAMES)
               && before
                   .table(line.get("table"))
                   .rows()
@@ -212,7 +212,7 @@ final class RowActions {
             .collect(Collectors.toSet());
   }
 
-  private static void changeRows(
+  static void changeRows(
       Change change,
       Function<Row, Set<Boolean>> condition,
       UnaryOperator<Row> matched,
@@ -254,6 +254,10 @@ final class RowActions {
 
   private static void delete(Change change) {
     changeRows(change, condition(change), row -> Row.GONE, row -> row);
+  }
+
+  static void delete(Change change, String where) {
+    changeRows(change, matches(change, where), row -> Row.GONE, row -> row);
   }
 
   private static void clear(Change change) {

@@ -29,7 +29,9 @@ record Setup(Draws draws, Script.World world, Set<Feature> features, Fold fold) 
     } else if (fold == Fold.NONE && !world.replicated()) {
       add(
           elements,
-          features.contains(Feature.ASYNC_INSERTS) ? 0.5 : 0.08,
+          features.contains(Feature.ASYNC_INSERTS) || features.contains(Feature.PATCHES)
+              ? 0.5
+              : 0.08,
           "CONSTRAINT coppice_unique_primary_key ASSUME 1");
     }
     if (world.replicated() && retries) {
