@@ -186,6 +186,9 @@ final class RandomUpserts {
 
   private String set(String old, String fresh) {
     List<String> columns = new ArrayList<>(SET_COLUMNS);
+    if (fresh.isEmpty()) {
+      columns.remove("w"); // a plain UPDATE cannot change the key of a partition
+    }
     Collections.shuffle(columns, random);
     return join(
         columns.subList(0, 1 + random.nextInt(3)),

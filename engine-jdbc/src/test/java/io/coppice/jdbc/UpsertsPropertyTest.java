@@ -28,12 +28,25 @@ class UpsertsPropertyTest {
   private final List<String> history = new ArrayList<>();
   private int succeeded;
 
+  /** DuckDB has met an assertion of its own, which ends the seed. */
+  private static final class OracleFailed extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    OracleFailed(String statement) {
+      super(statement);
+    }
+  }
+
   @Test
   void agreesWithDuckDb() throws SQLException {
     long end = System.nanoTime() + Duration.ofMinutes(Long.getLong("coppice.minutes", 0)).toNanos();
     int count = 0;
     for (; count < Seeds.count(Sweep.size(2, 30)) || System.nanoTime() < end; count++) {
-      run(Seeds.seed() + count);
+      try {
+        run(Seeds.seed() + count);
+      } catch (OracleFailed e) {
+        System.out.println("Note: DuckDB has failed in " + e.getMessage());
+      }
     }
     System.out.printf("%s seeds from %s, %s succeeded%n", count, Seeds.seed(), succeeded);
     assertThat(succeeded).isGreaterThan(count * STATEMENTS / 3);
@@ -100,6 +113,9 @@ class UpsertsPropertyTest {
     history.add(text);
     String found = answer.apply(both.get(0));
     String expected = answer.apply(both.get(1));
+    if (String.valueOf(both.get(1).lastError()).contains("INTERNAL Error")) {
+      throw new OracleFailed(text + ": " + both.get(1).lastError().getMessage().lines().findFirst());
+    }
     assertThat(found)
         .as(
             () ->
