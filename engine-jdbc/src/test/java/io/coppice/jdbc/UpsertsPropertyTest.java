@@ -114,7 +114,8 @@ class UpsertsPropertyTest {
     String found = answer.apply(both.get(0));
     String expected = answer.apply(both.get(1));
     if (String.valueOf(both.get(1).lastError()).contains("INTERNAL Error")) {
-      throw new OracleFailed(text + ": " + both.get(1).lastError().getMessage().lines().findFirst());
+      throw new OracleFailed(
+          text + ": " + both.get(1).lastError().getMessage().lines().findFirst());
     }
     assertThat(found)
         .as(

@@ -4,6 +4,7 @@ import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.runtime.BatchCopy;
+import io.coppice.engine.table.StatementLock;
 import io.coppice.engine.view.ManagedStorage;
 import io.coppice.engine.view.UpsertTargets;
 import io.coppice.engine.view.ViewDefinitions;
@@ -29,7 +30,8 @@ final class AppendedUpserts {
       throws IOException {
     Transactions transactions = table.route().context().views().engine().transactions();
     for (int attempt = 1; ; attempt++) {
-      try (Transaction own = transactions.begin(Optional.empty(), Map.of());
+      try (StatementLock.Held turn = attempt == 1 ? () -> {} : transactions.takeTurn(table.name());
+          Transaction own = transactions.begin(Optional.empty(), Map.of());
           Transaction.Use use = own.use()) {
         // A table that was renamed has its former name in an earlier snapshot.
         add(own, own.route(own.catalog().routes().of(table).name(), Map.of()), settings, batch);

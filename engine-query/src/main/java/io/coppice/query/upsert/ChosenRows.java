@@ -1,5 +1,6 @@
 package io.coppice.query.upsert;
 
+import io.coppice.base.check.Check;
 import io.coppice.base.check.Threshold;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
@@ -65,6 +66,11 @@ final class ChosenRows implements AutoCloseable {
         "and",
         Expression.Identifier.of(VirtualColumns.ROW_EXISTS),
         FunctionCall.operator("in", row, operand.finish()));
+  }
+
+  /** Keeps a transaction from committing if its statement has changed other rows than these. */
+  void requireFound(long count) {
+    Check.invariant(count == set.size(), "an upsert finds %d of its %d rows", count, set.size());
   }
 
   @Override

@@ -197,8 +197,9 @@ public final class UpsertRun implements Closeable {
   }
 
   /**
-   * Changes the table, and returns the number of rows. The UPDATE comes first, because it moves no
-   * row. The inserts come last, because a DELETE may free their keys.
+   * Changes the table, and returns the number of rows. The DELETE comes first, because it only
+   * marks rows. An UPDATE may apply a TTL, which changes the offsets of the others. The inserts
+   * come last, because the DELETE may free their keys.
    */
   public long apply() throws IOException {
     Transaction transaction = context.snapshot().transaction().orElseThrow();
@@ -207,10 +208,14 @@ public final class UpsertRun implements Closeable {
     settings.put(ChangeKeys.ALLOW_NONDETERMINISTIC_MUTATIONS.name(), Literal.IntegerLiteral.of(1));
     Optional<Alter.Update> update = updated.isEmpty() ? Optional.empty() : Optional.of(update());
     context.snapshot().release();
-    update.ifPresent(one -> transaction.change(new UpdateRows(plan.table(), one, settings)));
     if (!deleted.isEmpty()) {
-      transaction.change(
-          new DeleteRows(plan.table(), Optional.empty(), deleted.condition(), settings));
+      deleted.requireFound(
+          transaction.change(
+              new DeleteRows(plan.table(), Optional.empty(), deleted.condition(), settings)));
+    }
+    if (update.isPresent()) {
+      updated.requireFound(
+          transaction.change(new UpdateRows(plan.table(), update.get(), settings)));
     }
     for (StorageInsert insert : inserts.values()) {
       transaction.noteUpsert();
