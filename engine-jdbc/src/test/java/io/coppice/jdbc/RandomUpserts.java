@@ -69,8 +69,12 @@ final class RandomUpserts {
               .formatted(
                   table, set("o.", "e."), distinctSource(), any("", " AND " + test("o.", "e.")));
       case 4 ->
-          "DELETE FROM %s AS o USING %s%s WHERE o.k = e.k AND %s"
-              .formatted(table, source(), any("", ", s AS z"), test("o.", "e."));
+          "DELETE FROM %s AS o USING %s WHERE o.k = e.k AND %s"
+              .formatted(
+                  table,
+                  // DuckDB fails to delete a row of an index for several rows of the source.
+                  table.equals("n") ? source() + any("", ", s AS z") : distinctSource(),
+                  test("o.", "e."));
       default -> {
         List<String> columns = columns();
         yield upsert(
@@ -208,7 +212,7 @@ final class RandomUpserts {
                   column.equals("x") ? "||" : "+",
                   chance(0.5) ? fresh + column : value(column));
       case 8 ->
-          old.isEmpty() || column.equals("w") || fresh.equals(EXCLUDED)
+          old.equals(fresh) || old.isEmpty() || column.equals("w") || fresh.equals(EXCLUDED)
               ? fresh + column
               : "(SELECT max(z.%s) FROM s AS z WHERE z.k = %sk)".formatted(column, old);
       default -> fresh + column;
@@ -221,7 +225,10 @@ final class RandomUpserts {
         fresh + "k % 2 = 0",
         old + "x IS NULL",
         fresh + "d > 2",
-        old + (fresh.equals(EXCLUDED) ? "k IN (1, 2, 3)" : "k IN (SELECT v FROM s)"));
+        old
+            + (fresh.equals(EXCLUDED) || old.equals(fresh)
+                ? "k IN (1, 2, 3)"
+                : "k IN (SELECT v FROM s)"));
   }
 
   private static List<String> allColumns() {

@@ -28,7 +28,7 @@ class UpsertsPropertyTest {
   private final List<String> history = new ArrayList<>();
   private int succeeded;
 
-  /** DuckDB has met an assertion of its own, which ends the seed. */
+  /** DuckDB has failed for a reason of its own, which ends the seed. */
   private static final class OracleFailed extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
@@ -83,8 +83,12 @@ class UpsertsPropertyTest {
           open = false;
         }
         for (String table : RandomUpserts.TARGETS) {
-          assertThat(coppice.answer("SELECT * FROM " + table))
-              .as(() -> String.join(";\n", history) + ";\ntable " + table)
+          String rows = coppice.answer("SELECT * FROM " + table);
+          if (rows.equals(ComparedDatabase.ERROR)) {
+            throw new AssertionError(describe(both, "table " + table), coppice.lastError());
+          }
+          assertThat(rows)
+              .as(() -> describe(both, "table " + table))
               .isEqualTo(duckDb.answer("SELECT * FROM " + table));
         }
       }
@@ -113,20 +117,28 @@ class UpsertsPropertyTest {
     history.add(text);
     String found = answer.apply(both.get(0));
     String expected = answer.apply(both.get(1));
-    if (String.valueOf(both.get(1).lastError()).contains("INTERNAL Error")) {
-      throw new OracleFailed(
-          text + ": " + both.get(1).lastError().getMessage().lines().findFirst());
+    if (expected.endsWith(ComparedDatabase.ERROR)) {
+      String error = both.get(1).lastError().getMessage();
+      // The standard checks a key at the end of a statement. DuckDB may insert before it deletes.
+      boolean early =
+          !found.equals(expected)
+              && error.contains("Duplicate key")
+              && text.contains("THEN DELETE");
+      if (early || error.contains("INTERNAL Error")) {
+        throw new OracleFailed(text + ": " + error.lines().findFirst().orElseThrow());
+      }
     }
-    assertThat(found)
-        .as(
-            () ->
-                "%s;%nlast errors: %s%n%s"
-                    .formatted(
-                        String.join(";\n", history),
-                        both.get(0).lastError(),
-                        both.get(1).lastError()))
-        .isEqualTo(expected);
+    assertThat(found).as(() -> describe(both, "its answer")).isEqualTo(expected);
     return !found.endsWith(ComparedDatabase.ERROR);
+  }
+
+  private String describe(List<ComparedDatabase> both, String compared) {
+    return "%s;%nlast errors: %s%n%s%n%s"
+        .formatted(
+            String.join(";\n", history),
+            both.get(0).lastError(),
+            both.get(1).lastError(),
+            compared);
   }
 
   /** The counts up to the first set that fails. */
