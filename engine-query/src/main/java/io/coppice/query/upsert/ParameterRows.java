@@ -77,6 +77,8 @@ public final class ParameterRows implements ProgramTable {
   /** The work of one round. */
   public interface Round {
     /**
+     * Runs the upsert for the present rows.
+     *
      * @param counting takes the number of a set for each row that it changes
      */
     void run(IntConsumer counting) throws IOException;
