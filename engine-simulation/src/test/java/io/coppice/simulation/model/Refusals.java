@@ -68,7 +68,7 @@ final class Refusals {
               "have different (secondary indices|projections)",
               "Parts are copied only between equal indexes and projections."),
           lasting(
-              "has \\d+ rows; restore AS another table",
+              "has \\d+ rows.*; restore AS another table",
               "RESTORE adds to rows only if it is asked to."),
           lasting(
               "a materialized view that needs whole blocks",
