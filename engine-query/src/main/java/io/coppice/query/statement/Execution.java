@@ -144,7 +144,17 @@ public record Execution(
     }
     for (int attempt = 1; ; attempt++) {
       CatalogVersion seen = snapshot.get().catalog();
-      Statement bound = StandardStatements.bound(context, named, false);
+      Statement bound;
+      try {
+        bound = StandardStatements.bound(context, named, false);
+      } catch (EngineException e) {
+        // A replaced part of a busy table may be deleted before the translation holds it.
+        if (e.code() != ErrorCode.ABORTED || attempt == MAX_ATTEMPTS) {
+          throw e;
+        }
+        snapshot.release();
+        continue;
+      }
       Execution based = in(StandardStatements.withBasis(context, bound));
       List<TableName> views = ViewSources.affected(context, bound);
       if (context.login().isPresent()) {
