@@ -222,6 +222,12 @@ public final class ReplicatedTable {
     return replica.transactions().filter(PendingTransactions.Member::isBehind).isPresent();
   }
 
+  /** Whether it knows a transaction that it has yet to show. */
+  @Internal
+  public boolean hasPendingTransactions() {
+    return replica.transactions().filter(PendingTransactions.Member::isWaiting).isPresent();
+  }
+
   /** The paths of the tables whose parts it waits for, before it shows a transaction. */
   @Internal
   public Set<String> awaitedTables() {

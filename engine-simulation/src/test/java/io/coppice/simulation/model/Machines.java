@@ -16,6 +16,7 @@ import io.coppice.engine.storage.DiskConfig;
 import io.coppice.engine.storage.StorageConfig;
 import io.coppice.engine.storage.StoragePolicy;
 import io.coppice.engine.storage.Volume;
+import io.coppice.replicated.table.ReplicatedTable;
 import io.coppice.simulation.SimBucket;
 import io.coppice.simulation.SimReplica;
 import io.coppice.simulation.SimWorld;
@@ -149,8 +150,15 @@ final class Machines implements AutoCloseable {
   /** Whether a running machine shows the results of all statements so far. */
   boolean isCurrent(SimReplica machine) {
     return kind.replicated()
-        ? world.isSettled(machine)
+        ? world.isSettled(machine) && showsTransactions(machine)
         : machine.engine().tables().stream().noneMatch(Machines::hasMutations);
+  }
+
+  /** A replica shows a transaction in a task of its own, after the last entry of its queue. */
+  private static boolean showsTransactions(SimReplica machine) {
+    return machine.engine().tables().stream()
+        .flatMap(table -> table.replica().stream())
+        .noneMatch(ReplicatedTable::hasPendingTransactions);
   }
 
   static boolean hasMutations(Table table) {
@@ -308,6 +316,9 @@ final class Machines implements AutoCloseable {
     if (kind.replicated()) {
       world.run(Duration.ofMillis(300));
       world.settle();
+      if (!world.runUntil(TIMEOUT, () -> world.running().stream().allMatch(this::isCurrent))) {
+        throw new AssertionError("no rest: a transaction stays hidden");
+      }
       return;
     }
     SimReplica machine = all.get(0);
