@@ -165,8 +165,11 @@ final class BackupActions {
         .anyMatch(running::contains);
   }
 
-  /** When the restores have begun that a machine lists for a table. */
+  /** When the restores have begun that a machine lists for a table; none if it has crashed. */
   static List<Instant> starts(SimReplica machine, String table, UnfinishedRestores.State state) {
+    if (!machine.up()) {
+      return List.of();
+    }
     return machine.engine().backups().unfinishedRestores().list().stream()
         .filter(status -> status.state() == state && status.table().table().equals(table))
         .map(status -> status.entry().started())

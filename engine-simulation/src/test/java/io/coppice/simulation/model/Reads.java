@@ -59,7 +59,9 @@ final class Reads {
     // A commit counts as earlier than the merges since its snapshot, so it needs all states.
     boolean narrows = settled && run.transactions.isEmpty() && !machines.stalled();
     for (SimReplica machine : machines.world.running()) {
-      check(line, machine, current.get(machine), narrows);
+      if (machine.up()) { // it can crash while another is read
+        check(line, machine, current.get(machine), narrows);
+      }
     }
     for (Map.Entry<Integer, OpenTransaction> open : List.copyOf(run.transactions.entrySet())) {
       if (run.isFree(open.getKey()) && open.getValue().client.machine.up()) {
@@ -165,7 +167,7 @@ final class Reads {
         run.history.stream()
             .filter(past -> past.line().has(BackupActions.RESTORES + "|ABANDON RESTORE"))
             .toList();
-    if (restores.isEmpty()) {
+    if (restores.isEmpty() || !machines.all.stream().allMatch(SimReplica::up)) {
       return;
     }
     boolean listed =
