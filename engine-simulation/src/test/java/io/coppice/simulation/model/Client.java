@@ -25,6 +25,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 
 /** Runs one line on one machine. */
@@ -57,6 +58,9 @@ final class Client {
 
   /** Whether the line has taken effect in part, whatever error follows. */
   boolean changed;
+
+  /** The thread of its running call. */
+  Optional<Thread> thread = Optional.empty();
 
   /** The line does not apply in this situation, as after the removal of an earlier line. */
   static final class Skipped extends RuntimeException {
@@ -119,7 +123,12 @@ final class Client {
     machine.call(
         Machines.TIMEOUT,
         engine -> {
-          work.run(engine);
+          thread = Optional.of(Thread.currentThread());
+          try {
+            work.run(engine);
+          } finally {
+            thread = Optional.empty();
+          }
           return true;
         });
   }

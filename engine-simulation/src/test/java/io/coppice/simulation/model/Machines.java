@@ -85,6 +85,7 @@ final class Machines implements AutoCloseable {
   private boolean mayApplyLate;
   private Optional<SimReplica> stalling = Optional.empty();
   private boolean stalled;
+  private Optional<Thread> lastStalled = Optional.empty();
 
   Machines(Script.World kind, PlantedFault fault) {
     this.kind = kind;
@@ -229,6 +230,7 @@ final class Machines implements AutoCloseable {
   void stall(SimReplica machine) {
     if (willStall(machine)) {
       stalled = true;
+      lastStalled = Optional.of(Thread.currentThread());
       SimDisk disk = machine.disk();
       world.runUntil(MAX_STALL, () -> !stalled || disk.crashed());
       stalled = false;
@@ -242,6 +244,11 @@ final class Machines implements AutoCloseable {
 
   boolean stalled() {
     return stalled;
+  }
+
+  /** Whether the stalled request is a client's own, and not one of background work. */
+  boolean holds(Client client) {
+    return stalled && lastStalled.equals(client.thread);
   }
 
   void release() {

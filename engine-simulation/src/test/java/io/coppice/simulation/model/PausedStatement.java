@@ -58,7 +58,10 @@ record PausedStatement(
       for (int i = 0; i < tables.size(); i++) {
         if (BackupActions.isKnownElsewhere(client, tables.get(i))) {
           done.add(pieces.get(2 * i));
-          waiting.add(pieces.get(2 * i + 1));
+          // Otherwise it may end before an equal RESTORE begins, which then adds the rows again.
+          if (client.machines.holds(client)) {
+            waiting.add(pieces.get(2 * i + 1));
+          }
         }
       }
     } else if (!line.get("rows").isEmpty()
