@@ -437,6 +437,19 @@ final class Inserts {
     return rows.stream().skip(position - first).toList();
   }
 
+  /** A statement of a transaction reads the present positions, except those that it has moved. */
+  static void readPositions(State state, State view, Set<String> advanced) {
+    view.tables.forEach(
+        (name, table) -> {
+          for (ModelTable present : state.tables.values()) {
+            if (table.replicated() && table.path.equals(present.path) && !advanced.contains(name)) {
+              table.positions.clear();
+              table.positions.putAll(present.positions);
+            }
+          }
+        });
+  }
+
   static void setPosition(Change change, Map<String, Long> positions) {
     List<ModelTable> tables = new ArrayList<>(List.of(change.table()));
     if (feedsView(change.state(), change.get("table"))) {

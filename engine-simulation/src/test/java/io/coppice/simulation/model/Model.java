@@ -1,6 +1,7 @@
 package io.coppice.simulation.model;
 
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -70,12 +71,20 @@ final class Model {
           State.Transaction before = state.transactions.get(bit);
           State view = before.view().copy();
           view.runBackgroundWork(nowSeconds);
+          Inserts.readPositions(state, view, before.advanced());
           State source = view.copy();
           Change.apply(step, view, source, bit, true, nowSeconds, choices);
           List<State.Write> writes =
               Stream.concat(before.writes().stream(), Stream.of(new State.Write(step, source)))
                   .toList();
-          state.transactions.put(bit, new State.Transaction(view, writes));
+          Set<String> advanced = new HashSet<>(before.advanced());
+          source.tables.forEach(
+              (name, table) -> {
+                if (!table.positions.equals(view.table(name).positions)) {
+                  advanced.add(name);
+                }
+              });
+          state.transactions.put(bit, new State.Transaction(view, writes, advanced));
         });
   }
 

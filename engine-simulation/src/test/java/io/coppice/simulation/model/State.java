@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 
 /** All that the model knows, for one outcome of each statement whose client got no answer. */
@@ -43,8 +44,9 @@ final class State {
    *
    * @param view its snapshot with its own writes
    * @param writes the statements that COMMIT applies
+   * @param advanced the tables in which it has moved a producer's position
    */
-  record Transaction(State view, List<Write> writes) {}
+  record Transaction(State view, List<Write> writes, Set<String> advanced) {}
 
   /** A statement of a transaction, and the tables as it has read them. */
   record Write(Step step, State source) {}
@@ -80,7 +82,7 @@ final class State {
     }
     State view = copy();
     view.transactions.clear();
-    transactions.put(bit, new Transaction(view, List.of()));
+    transactions.put(bit, new Transaction(view, List.of(), Set.of()));
   }
 
   void end(int bit) {
