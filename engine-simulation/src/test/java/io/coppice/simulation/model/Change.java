@@ -96,6 +96,7 @@ record Change(
 
   void forgetIds(ModelTable table) {
     table.hasDropped = true;
+    table.forgetChanges(); // the drop takes a paused insert that has its block number
     table.mayForgetDetachedIds();
     table
         .ids

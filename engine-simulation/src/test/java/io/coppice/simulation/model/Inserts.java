@@ -352,9 +352,15 @@ final class Inserts {
     if (known.isPresent() && isRetry(change, known.get(), insert, repeated, rows)) {
       use = known.get().confirmed();
     } else if (change.completes()) {
-      store(change, rows);
+      boolean overtaken = mayPrecedeMutations(change, rows) && change.either();
+      if (overtaken) {
+        rows.forEach(change.table()::addOvertaken);
+      } else {
+        store(change, rows);
+      }
       Set<Long> serials = rows.stream().map(row -> row.get("v")).collect(Collectors.toSet());
-      use = new InsertId.Use(insert, serials, true, false, false, change.scope(), change.scope());
+      use =
+          new InsertId.Use(insert, serials, true, overtaken, false, change.scope(), change.scope());
     } else {
       return Optional.empty();
     }
@@ -365,6 +371,19 @@ final class Inserts {
       use = use.asFed();
     }
     return Optional.of(use);
+  }
+
+  /**
+   * A paused insert precedes the mutations that follow its block number, but is deduplicated only
+   * at its commit. That differs from any single moment if the part of a retry has come and gone.
+   */
+  private static boolean mayPrecedeMutations(Change change, List<Map<String, Long>> rows) {
+    ModelTable table = change.table();
+    return change.step().piece().isPresent()
+        && change.step().line().is(Action.Trait.PAUSES)
+        && table.replicated()
+        && table.hasChangedSincePause()
+        && rows.stream().anyMatch(row -> table.additions.containsKey(row.get("v")));
   }
 
   /**

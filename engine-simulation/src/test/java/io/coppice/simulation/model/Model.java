@@ -97,6 +97,7 @@ final class Model {
     branch(
         (state, choices) -> {
           state.paused.addAll(pieces);
+          state.tables.values().forEach(ModelTable::forgetChanges);
           applyPaused(state, done::contains, nowSeconds, choices);
         });
   }

@@ -61,6 +61,9 @@ final class ModelTable {
 
   private final List<Alteration> alterations = new ArrayList<>();
 
+  /** The mutations and ALTERs since a statement was last paused. */
+  private final List<Alteration> sincePause = new ArrayList<>();
+
   private record Alteration(Schema before, RowChange follow) {}
 
   ModelTable(Schema schema, String path, boolean deduplicates, boolean uniqueKey) {
@@ -90,6 +93,7 @@ final class ModelTable {
     copy.hasDropped = hasDropped;
     copy.additions.putAll(additions);
     copy.alterations.addAll(alterations);
+    copy.sincePause.addAll(sincePause);
     return copy;
   }
 
@@ -167,7 +171,10 @@ final class ModelTable {
 
   /** Changes rows by their values. */
   void change(Predicate<Row> which, RowChange change) {
-    move(which, KeyRows.afterAnyMerge(schema, schema, change));
+    RowChange follow = KeyRows.afterAnyMerge(schema, schema, change);
+    move(which, follow);
+    sincePause.add(
+        new Alteration(schema, row -> which.test(row) ? follow.apply(row) : List.of(row)));
   }
 
   /** Changes the schema and all rows, the detached ones too. */
@@ -175,6 +182,7 @@ final class ModelTable {
     RowChange follow = KeyRows.afterAnyMerge(schema, altered, row -> List.of(change.apply(row)));
     move(row -> true, follow);
     alterations.add(new Alteration(schema, follow));
+    sincePause.add(new Alteration(schema, follow));
     schema = altered;
   }
 
@@ -199,8 +207,26 @@ final class ModelTable {
 
   /** Adds a row that was written for a former schema, and follows the ALTERs since. */
   void addLate(Row row, Schema former) {
+    addBefore(since(former), row);
+  }
+
+  /** A paused insert that is stored from now on follows no earlier mutation. */
+  void forgetChanges() {
+    sincePause.clear();
+  }
+
+  boolean hasChangedSincePause() {
+    return !sincePause.isEmpty();
+  }
+
+  /** Adds a row of the paused insert, and follows the mutations and ALTERs since its pause. */
+  void addOvertaken(Map<String, Long> sent) {
+    addBefore(sincePause, sincePause.get(0).before().inserted(sent));
+  }
+
+  private void addBefore(List<Alteration> changes, Row row) {
     KeyRows rows = KeyRows.NONE.plus(row);
-    for (Alteration missed : since(former)) {
+    for (Alteration missed : changes) {
       rows = rows.map(missed.follow());
     }
     keys.merge(row.key(), rows, KeyRows::plus);
