@@ -60,7 +60,7 @@ public final class JointCommit {
    *
    * @return false if one of them has failed. Nothing is committed then, and it may be called again
    */
-  public boolean runIf(List<Op> checks) throws IOException {
+  public boolean runIf(List<Op> checks) {
     premises = List.copyOf(checks);
     premiseFailed = false;
     try {
@@ -83,7 +83,7 @@ public final class JointCommit {
       throw unresolved
           .map(this::unknown)
           .orElseGet(() -> conflict("another insert of the same producer came first", e));
-    } catch (IOException | RuntimeException e) {
+    } catch (RuntimeException e) {
       if (!isCommitted() && !isInDoubt() && unresolved.isEmpty()) {
         throw e;
       }
@@ -214,7 +214,7 @@ public final class JointCommit {
   }
 
   /** The next statement of the client must find the rows, also after a power cut. */
-  private void awaitShown() throws IOException {
+  private void awaitShown() {
     if (announced.isEmpty()) {
       return;
     }
@@ -222,7 +222,6 @@ public final class JointCommit {
     if (!own.isShown() && !tables.get(0).await(own::isShown)) {
       throw first.error(ErrorCode.TIMEOUT_EXCEEDED, "this server does not show its rows yet");
     }
-    own.sync();
   }
 
   private EngineException conflict(String what, Throwable cause) {

@@ -124,11 +124,14 @@ final class PendingParts {
    * The transactions that can be shown: they have all their parts, and so have all that share a
    * part with them.
    *
+   * @param among the transactions that may be shown; the others count as incomplete
    * @param counts whether the server has a table; the parts of any other are not waited for
    * @param holder the active part that has the rows of a name
    */
   List<Pending> complete(
-      Predicate<ReplicaKey> counts, BiFunction<ReplicaKey, PartName, Optional<PartName>> holder) {
+      Predicate<Pending> among,
+      Predicate<ReplicaKey> counts,
+      BiFunction<ReplicaKey, PartName, Optional<PartName>> holder) {
     Set<Pending> blocked = new HashSet<>();
     Map<Pending, List<List<Pending>>> groups = new HashMap<>();
     byTable.forEach(
@@ -151,7 +154,7 @@ final class PendingParts {
             }
           }
         });
-    all.stream().filter(one -> one.committing).forEach(blocked::add);
+    all.stream().filter(one -> one.committing || !among.test(one)).forEach(blocked::add);
     Deque<Pending> open = new ArrayDeque<>(blocked);
     while (!open.isEmpty()) {
       for (List<Pending> group : groups.getOrDefault(open.pop(), List.of())) {

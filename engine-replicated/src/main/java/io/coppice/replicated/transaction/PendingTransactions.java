@@ -22,6 +22,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListSet;
@@ -358,12 +359,20 @@ public final class PendingTransactions {
         });
   }
 
+  /** Takes transactions out of their files. A deletion is durable only after a sync. */
   @GuardedBy("this")
   private void unfile(Collection<Pending> ended) {
+    Set<Long> changed = new TreeSet<>();
     for (Pending one : ended) {
       if (filed.containsKey(one.file) && filed.get(one.file).remove(one)) {
-        deleteIfUnused(one.file);
+        changed.add(one.file);
       }
+    }
+    for (long file : changed) {
+      if (!filed.get(file).isEmpty() && !unwritten.contains(file)) {
+        rewrite(file, filed.get(file));
+      }
+      deleteIfUnused(file);
     }
   }
 
@@ -380,36 +389,61 @@ public final class PendingTransactions {
   }
 
   /**
-   * Shows the transactions that are complete.
+   * Shows the transactions that are complete. They first leave the files durably, because a start
+   * would hide them again.
    *
    * @param trusted the tables whose parts count although no epoch has checked them
    */
   private void showComplete(Set<ReplicaKey> trusted) throws IOException {
+    Set<Pending> unfiled = new LinkedHashSet<>();
+    synchronized (this) {
+      withComplete(trusted, any -> true, List.of(), unfiled::addAll);
+      unfile(unfiled);
+    }
+    if (unfiled.isEmpty()) {
+      return;
+    }
+    files.sync(); // without the lock, so that concurrent commits do not wait for each other
     Set<ReplicaKey> changed = new LinkedHashSet<>();
     synchronized (this) {
-      if (!running || pending.all().isEmpty()) {
-        return;
-      }
-      Map<ReplicaKey, Member> open = members;
-      track(pending.tables().stream().filter(key -> !open.containsKey(key)).toList(), true);
-      List<Pending> complete = new ArrayList<>();
-      // Parts become active under the same lock, so none comes between the check and its effect.
-      publish(
+      // A part that has come meanwhile may tie one of them to another transaction.
+      withComplete(
+          trusted,
+          unfiled::contains,
           changed,
-          () -> {
-            complete.addAll(
+          complete -> {
+            complete.forEach(pending::remove);
+            changed.addAll(tablesOf(complete));
+          });
+    }
+    notifyChanged(changed);
+  }
+
+  /** Runs a change for the complete ones among some transactions, and publishes some tables. */
+  @GuardedBy("this")
+  private void withComplete(
+      Set<ReplicaKey> trusted,
+      Predicate<Pending> among,
+      Collection<ReplicaKey> published,
+      Consumer<List<Pending>> change)
+      throws IOException {
+    if (!running || pending.all().isEmpty()) {
+      return;
+    }
+    Map<ReplicaKey, Member> open = members;
+    track(pending.tables().stream().filter(key -> !open.containsKey(key)).toList(), true);
+    // Parts become active under the same lock, so none comes between the check and its effect.
+    publish(
+        published,
+        () ->
+            change.accept(
                 pending.complete(
+                    among,
                     open::containsKey,
                     (key, part) ->
                         trusted.contains(key)
                             ? open.get(key).readers.holder(part)
-                            : open.get(key).holder(part)));
-            complete.forEach(pending::remove);
-            changed.addAll(tablesOf(complete));
-          });
-      unfile(complete);
-    }
-    notifyChanged(changed);
+                            : open.get(key).holder(part))));
   }
 
   private void notifyChanged(Collection<ReplicaKey> keys) {
@@ -455,13 +489,6 @@ public final class PendingTransactions {
       synchronized (PendingTransactions.this) {
         return !pending.all().contains(own);
       }
-    }
-
-    /**
-     * Makes it durable that the transaction is shown, so that a start needs no ZooKeeper for it.
-     */
-    public void sync() throws IOException {
-      files.sync();
     }
   }
 

@@ -172,7 +172,9 @@ final class TransactionFiles {
   }
 
   void sync() throws IOException {
-    disk.syncDirectory(DIRECTORY);
+    if (created || disk.exists(DIRECTORY)) { // a full disk may have left it out
+      disk.syncDirectory(DIRECTORY);
+    }
   }
 
   private static String pendingName(long number) {

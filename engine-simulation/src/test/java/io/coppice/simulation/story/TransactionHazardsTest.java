@@ -506,6 +506,41 @@ class TransactionHazardsTest extends TwoTables {
     assertThat(rows(a)).contains(5000).doesNotContain(1000);
   }
 
+  private void startWithoutZooKeeper(SimReplica machine) {
+    world.keeper().setAvailable(false);
+    machine.crash();
+    machine.start();
+  }
+
+  /** Several rounds, because a power cut undoes only some of the deletions that are not synced. */
+  @Test
+  void aFetchedTransactionStaysShownAfterAPowerCut() {
+    int sum = 0;
+    for (int x = 1; x <= 5; x++) {
+      commit(a, x);
+      sum += x;
+      allShow(sum, sum);
+      startWithoutZooKeeper(b);
+      assertThat(b.sql(SUMS)).containsExactly(sum + "\t" + sum);
+      world.keeper().setAvailable(true);
+      world.settle();
+    }
+  }
+
+  @Test
+  void aTransactionStaysShownWhileAnotherOfItsFileIsPending() {
+    b.sql("SYSTEM STOP PULLING REPLICATION LOG");
+    commit(a, List.of("INSERT INTO t VALUES (0, 1, 0), (1, 1, 0)"));
+    commit(a, 10);
+    b.sql("SYSTEM START PULLING REPLICATION LOG t");
+    seconds(10);
+    assertThat(b.sql(SUMS)).containsExactly("2\t0");
+    startWithoutZooKeeper(b);
+    assertThat(b.sql(SUMS)).containsExactly("2\t0");
+    world.keeper().setAvailable(true);
+    allShow(12, 10);
+  }
+
   /** Each counts the rows of t with its last statement. */
   private static Stream<String> readers() {
     String into = " ENGINE = MergeTree ORDER BY x ";
