@@ -41,8 +41,8 @@ final class PendingParts {
     /** Whether this server is still committing it. */
     boolean committing;
 
-    /** The table that must fall behind before it gets its parts, and has not yet. */
-    Optional<ReplicaKey> doubted = Optional.empty();
+    /** The tables that must fall behind before they get or hide its parts, and have not yet. */
+    final Set<ReplicaKey> doubted = new LinkedHashSet<>();
 
     /** Takes a transaction whose tables are named by their keys. */
     Pending(long file, LoggedTransaction transaction) {

@@ -145,11 +145,12 @@ public final class PendingTransactions {
       if (filed.containsKey(file)) {
         for (Pending one : filed.get(file)) {
           pair(one.parts.keySet());
-          if (one.doubted.isPresent()) {
-            track(List.of(one.doubted.get()), true);
-            one.doubted.map(members::get).ifPresent(member -> member.doubts.incrementAndGet());
-            one.doubted = Optional.empty();
+          track(one.doubted, true);
+          for (ReplicaKey key : one.doubted) {
+            Optional.ofNullable(members.get(key))
+                .ifPresent(member -> member.doubts.incrementAndGet());
           }
+          one.doubted.clear();
         }
         write(file, filed.get(file));
       }
@@ -168,7 +169,10 @@ public final class PendingTransactions {
     members.put(key, member);
     try {
       publish(List.of(key), () -> {});
-      boolean behind = damaged || (tables.containsKey(key) && (broken || member.hidesCover()));
+      boolean behind =
+          damaged
+              || (tables.containsKey(key) && (broken || member.hidesCover()))
+              || pending.all().stream().anyMatch(one -> one.doubted.contains(key));
       if (behind || tables.containsKey(key)) {
         track(List.of(key), behind);
       }
@@ -665,7 +669,10 @@ public final class PendingTransactions {
       synchronized (PendingTransactions.this) {
         long file = ++lastNumber;
         for (LoggedTransaction one : logged) {
-          unknown(one).ifPresent(left -> fresh.add(pendingOf(file, one, left)));
+          Optional<LoggedTransaction> left = unknown(one);
+          if (left.isPresent()) {
+            fresh.add(pendingOf(file, one, left.get()));
+          }
         }
         if (!fresh.isEmpty()) {
           unwritten.add(file);
@@ -682,17 +689,21 @@ public final class PendingTransactions {
 
     /**
      * If another table shows parts of a transaction and this one does not, they may be other rows
-     * of the same names. That table may have yet to be restored.
+     * of the same names. That table may have yet to be restored. A table that is not open may have
+     * shown its parts too, and would hide them again.
      */
+    @GuardedBy("PendingTransactions.this")
     private Pending pendingOf(long file, LoggedTransaction logged, LoggedTransaction left) {
       Pending one = new Pending(file, left);
-      boolean seenElsewhere =
-          logged.parts().entrySet().stream()
-              .filter(table -> !table.getKey().equals(key.path()))
-              .anyMatch(
-                  table -> !table.getValue().equals(one.parts.get(key.beside(table.getKey()))));
-      if (seenElsewhere && one.parts.containsKey(key)) {
-        one.doubted = Optional.of(key);
+      List<String> showing =
+          logged.parts().keySet().stream()
+              .filter(path -> !logged.parts().get(path).equals(one.parts.get(key.beside(path))))
+              .toList();
+      for (ReplicaKey table : one.parts.keySet()) {
+        if ((table.equals(key) || !members.containsKey(table))
+            && showing.stream().anyMatch(path -> !path.equals(table.path()))) {
+          one.doubted.add(table);
+        }
       }
       return one;
     }

@@ -16,7 +16,6 @@ import io.coppice.engine.storage.DiskConfig;
 import io.coppice.engine.storage.StorageConfig;
 import io.coppice.engine.storage.StoragePolicy;
 import io.coppice.engine.storage.Volume;
-import io.coppice.replicated.table.ReplicatedTable;
 import io.coppice.simulation.SimBucket;
 import io.coppice.simulation.SimReplica;
 import io.coppice.simulation.SimWorld;
@@ -159,7 +158,7 @@ final class Machines implements AutoCloseable {
   private static boolean showsTransactions(SimReplica machine) {
     return machine.engine().tables().stream()
         .flatMap(table -> table.replica().stream())
-        .noneMatch(ReplicatedTable::hasPendingTransactions);
+        .noneMatch(one -> one.hasPendingTransactions() || one.isBehindTransactions());
   }
 
   static boolean hasMutations(Table table) {

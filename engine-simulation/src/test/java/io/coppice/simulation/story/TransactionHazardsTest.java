@@ -541,6 +541,25 @@ class TransactionHazardsTest extends TwoTables {
     allShow(12, 10);
   }
 
+  /** The log is read again from the stored pointer, while the partner cannot say what it shows. */
+  @Test
+  void aDetachedTableDoesNotHideWhatItsPartnerShows() {
+    world.settle();
+    commit(a, 1);
+    world.run(Duration.ofMillis(20));
+    assertThat(b.sql(SUMS)).containsExactly("1\t1");
+    startWithoutZooKeeper(b);
+    b.sql("DETACH TABLE u");
+    world.keeper().setAvailable(true);
+    seconds(60);
+    world.keeper().setAvailable(false);
+    b.sql("ATTACH TABLE u");
+    refused(ErrorCode.ALL_REPLICAS_ARE_STALE, () -> b.sql(SUMS));
+    world.keeper().setAvailable(true);
+    seconds(60);
+    allShow(1, 1);
+  }
+
   /** Each counts the rows of t with its last statement. */
   private static Stream<String> readers() {
     String into = " ENGINE = MergeTree ORDER BY x ";
