@@ -11,6 +11,7 @@ import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Template;
 import io.coppice.language.statement.Insert;
 import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.row.ColumnValues;
@@ -142,6 +143,10 @@ public final class InsertBatch {
       Function<Object[], Object> given = source(cell, column.type());
       return values -> StandardValues.stored(given.apply(values), column, session.zone());
     }
+    Optional<Object> plain = plainConstant(cell, column.type().bare());
+    if (plain.isPresent()) {
+      return values -> plain.get();
+    }
     return values ->
         evaluated(
             StandardValues.stored(
@@ -149,6 +154,18 @@ public final class InsertBatch {
                 column,
                 session.surroundings()),
             column.type());
+  }
+
+  /** The value of a literal that its column stores as it is. */
+  private static Optional<Object> plainConstant(Template.Cell cell, DataType column) {
+    if (cell.text().contains("?") || cell.text().contains("{")) {
+      return Optional.empty();
+    }
+    Expression written = cell.bind().apply(none -> new Literal.NullLiteral());
+    return (written instanceof Literal.IntegerLiteral && column.isNativeInteger())
+            || (written instanceof Literal.StringLiteral && column == PlainType.STRING)
+        ? Optional.of(constant((Literal) written, cell.text(), column))
+        : Optional.empty();
   }
 
   private static Object constant(Literal literal, String text, DataType column) {

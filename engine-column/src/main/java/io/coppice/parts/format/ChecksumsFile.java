@@ -16,6 +16,7 @@ import java.util.Collection;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.RootAllocator;
 
@@ -71,6 +72,7 @@ public record ChecksumsFile(SortedMap<String, Entry> files) {
   public static final int BLOCK_BYTES = 65536;
 
   private static final String HEAD = "checksums format version: ";
+  private static final Pattern FIRST_LINE = Pattern.compile(HEAD + "[0-9]{1,9}");
   private static final int SHORTEST_ENTRY = 1 + 1 + 1 + 16 + 1;
   private static final int SHORTEST_TEXT_ENTRY =
       "a\n\tsize: 0\n\thash: 0 0\n\tcompressed: 0\n".length();
@@ -131,7 +133,7 @@ public record ChecksumsFile(SortedMap<String, Entry> files) {
       end++;
     }
     String head = new String(bytes, 0, end, StandardCharsets.ISO_8859_1);
-    if (!head.matches("checksums format version: [0-9]{1,9}") || end == bytes.length) {
+    if (!FIRST_LINE.matcher(head).matches() || end == bytes.length) {
       throw EngineException.of(
           ErrorCode.CANNOT_PARSE_INPUT_ASSERTION_FAILED,
           "%s, line 1: expected 'checksums format version: 4', found '%s'",

@@ -348,7 +348,7 @@ final class BlockWriter implements AutoCloseable {
     boolean compact = EmptyPart.isCompact(table.settings());
     try (Placement.Place place = reserve(List.of(), 0, small)) {
       return writeTemporary(
-          place.directory(),
+          place,
           name,
           (temporary, its) -> {
             EmptyPart.write(
@@ -416,9 +416,7 @@ final class BlockWriter implements AutoCloseable {
                 computed.bytes(),
                 new PartWriter.Origin(block, rows, selection, dictionaries));
         return writeTemporary(
-            place.directory(),
-            name,
-            (temporary, its) -> writeFiles(temporary, name, content, order, its));
+            place, name, (temporary, its) -> writeFiles(temporary, name, content, order, its));
       }
     } finally {
       Vectors.close(owned);
@@ -522,7 +520,7 @@ final class BlockWriter implements AutoCloseable {
     WrittenPart write(String temporary, Syncs syncs) throws IOException;
   }
 
-  private WrittenPart writeTemporary(Disk chosen, PartName name, Content content)
+  private WrittenPart writeTemporary(Placement.Place place, PartName name, Content content)
       throws IOException {
     String temporary = staging.orElse("tmp_insert_") + name.text();
     if (staging.isEmpty() && disk.exists(name.text())) {
@@ -532,8 +530,8 @@ final class BlockWriter implements AutoCloseable {
           name.text());
     }
     disk.deleteRecursively(temporary);
-    chosen.createDirectories(temporary);
-    Syncs its = workers.several() ? syncs : Syncs.AT_ONCE;
+    place.directory().createDirectories(temporary);
+    Syncs its = workers.several() && !place.isInMemory() ? syncs : Syncs.AT_ONCE;
     WrittenPart result;
     try {
       result = content.write(temporary, its);

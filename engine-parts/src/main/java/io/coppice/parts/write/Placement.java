@@ -14,12 +14,31 @@ public interface Placement {
     /** The table's directory, in which new directories are created on the chosen disk. */
     Disk directory();
 
+    /** Whether new files are in memory, so that a sync takes no time. */
+    default boolean isInMemory() {
+      return false;
+    }
+
     @Override
     void close();
 
     /** A directory that has only one disk. */
     static Place in(Disk directory) {
+      return of(directory, false);
+    }
+
+    /** A directory whose new directories are in memory. */
+    static Place inMemory(Disk directory) {
+      return of(directory, true);
+    }
+
+    private static Place of(Disk directory, boolean inMemory) {
       return new Place() {
+        @Override
+        public boolean isInMemory() {
+          return inMemory;
+        }
+
         @Override
         public Disk directory() {
           return directory;

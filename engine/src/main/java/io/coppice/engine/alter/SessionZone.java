@@ -43,6 +43,7 @@ import java.util.function.UnaryOperator;
  * of the session finds. Confined to one thread.
  */
 public final class SessionZone {
+  private static final Set<String> ZONE_NAMES = Set.copyOf(ZoneId.getAvailableZoneIds());
 
   private final TableDefinition table;
   private final String zone;
@@ -240,7 +241,7 @@ public final class SessionZone {
         && !(arguments.get(arguments.size() - 1) instanceof Expression.Lambda)
         && ConstantText.of(
                 ExpressionCompiler.of(types).compile(arguments.get(arguments.size() - 1)), zone)
-            .filter(text -> ZoneId.getAvailableZoneIds().contains(text.written().replace("'", "")))
+            .filter(text -> ZONE_NAMES.contains(text.written().replace("'", "")))
             .isPresent();
   }
 

@@ -80,6 +80,9 @@ import java.util.stream.Stream;
 public final class MergeTreeStorage extends AbstractMergeTreeStorage {
   private static final int PARTS_PER_UNSEEN_PART = 32;
 
+  /** Small parts that come quickly are merged more cheaply in larger groups. */
+  private static final int UNSEEN_IF_BUSY = 12;
+
   /** A larger table keeps its patches when the engine closes, which would take too long. */
   private static final long MAX_SETTLED_BYTES = 4L << 30;
 
@@ -125,7 +128,8 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
   private void lookAfterInsert() {
     PartSet parts = table.partSet();
     long revision = parts.revision();
-    if (revision - askedRevision >= parts.totals().mostInPartition() / PARTS_PER_UNSEEN_PART) {
+    long unseen = parts.totals().mostInPartition() / PARTS_PER_UNSEEN_PART;
+    if (revision - askedRevision >= unseen + (table.smallParts().isBusy() ? UNSEEN_IF_BUSY : 0)) {
       askedRevision = revision;
       lookForWork();
     }

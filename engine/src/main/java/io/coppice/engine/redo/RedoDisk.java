@@ -302,7 +302,9 @@ public final class RedoDisk implements Disk {
     } else {
       redo.release(whole(directory));
       redo.syncForgotten(whole(directory));
-      disk.deleteRecursively(directory);
+      if (!isTemporary(directory) || disk.exists(directory)) { // most have been in memory
+        disk.deleteRecursively(directory);
+      }
     }
   }
 

@@ -62,7 +62,7 @@ public final class PatchWriter implements AutoCloseable {
       throws IOException {
     Set<String> read = new LinkedHashSet<>(update.inputs());
     read.addAll(PatchParts.PLACE);
-    return matching.usingColumnCache(false).columns(List.copyOf(read)).open(table.allocator());
+    return matching.columns(List.copyOf(read)).open(table.allocator());
   }
 
   /** Adds the new values of the rows of a scan; empty if those are more than a limit. */

@@ -53,7 +53,7 @@ public final class SmallParts {
         return place;
       }
       place.close();
-      return Placement.Place.in(directory);
+      return Placement.Place.inMemory(directory);
     };
   }
 
