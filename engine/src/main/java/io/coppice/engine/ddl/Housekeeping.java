@@ -1,6 +1,7 @@
 package io.coppice.engine.ddl;
 
 import io.coppice.base.duty.Scheduler;
+import io.coppice.base.error.IoFailures;
 import io.coppice.engine.Engine;
 import io.coppice.engine.ReplicationConfig;
 import io.coppice.engine.Transactions;
@@ -8,6 +9,7 @@ import io.coppice.engine.resources.EngineResources;
 import io.coppice.engine.runtime.Cleanup;
 import io.coppice.engine.scan.LinkedParts;
 import io.coppice.engine.view.ManagedStorage;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -90,9 +92,17 @@ public record Housekeeping(
   public void settleTables() {
     if (!resources.config().readOnly() && resources.keepLock()) {
       registry.openUntidy();
-      registry
-          .alreadyOpen()
-          .forEach(table -> Cleanup.run("settle " + table.name().text(), table::settle));
+      for (ManagedStorage table : registry.alreadyOpen()) {
+        try {
+          table.settle();
+        } catch (IOException | RuntimeException | OutOfMemoryError e) {
+          LOG.log(
+              System.Logger.Level.WARNING,
+              "can''t settle {0}: {1}",
+              table.name().text(),
+              IoFailures.describe(e));
+        }
+      }
     }
   }
 
