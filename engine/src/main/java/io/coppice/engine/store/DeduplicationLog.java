@@ -383,6 +383,8 @@ public final class DeduplicationLog implements AutoCloseable {
   /** Takes back recorded blocks whose parts were not committed; durable after {@link #save}. */
   public void abandon(List<Entry> entries) {
     unsaved.addAll(entries);
+    // No file can be created while a start may find the parts in the redo log.
+    Cleanup.run("close the deduplication log", this::close);
   }
 
   /**
