@@ -359,6 +359,9 @@ public enum Threshold {
   /** A larger new part is written to the disk, and not to the redo log. */
   BUFFERED_PART_BYTES(256 << 10, 16, 2048),
 
+  /** A directory in memory that grows larger goes on on the disk. */
+  BUFFERED_DIRECTORY_BYTES(1 << 20, 256, 16_384),
+
   /** With more commits in a second, a table's small parts wait in memory for their merges. */
   BUSY_COMMITS(20, 0, 4),
 

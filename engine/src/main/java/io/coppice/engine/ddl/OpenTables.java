@@ -14,6 +14,7 @@ import io.coppice.engine.catalog.TableEntry;
 import io.coppice.engine.mergetree.MergeTreeStorage;
 import io.coppice.engine.replicated.AbandonedReplicas;
 import io.coppice.engine.replicated.ReplicatedStorage;
+import io.coppice.engine.runtime.Cleanup;
 import io.coppice.engine.view.DeferredTable;
 import io.coppice.engine.view.ManagedStorage;
 import io.coppice.engine.view.StorageContext;
@@ -369,6 +370,9 @@ public final class OpenTables {
         () -> {
           try {
             table.shutdown();
+            Cleanup.run(
+                "write the parts of " + table.name().text(),
+                () -> context.resources().redo().releaseLogged(Layout.store(table.uuid())));
           } finally {
             table.whenUnwritten(() -> detaching.remove(table));
           }

@@ -23,6 +23,8 @@ final class Buffered {
     GONE
   }
 
+  private static final String COPY_PREFIX = "tmp_redo_";
+
   final String path;
   final MemoryDirectory files;
   final boolean durable;
@@ -57,6 +59,15 @@ final class Buffered {
     return whole.length() == path.length() ? "" : whole.substring(path.length() + 1);
   }
 
+  /** The name under which {@link #writeBack} writes its files. */
+  String copyName() {
+    return COPY_PREFIX + DiskPath.name(path);
+  }
+
+  static boolean isCopy(String name) {
+    return name.startsWith(COPY_PREFIX);
+  }
+
   /** Gives a logged directory its files on the disk. The caller syncs its name. */
   synchronized void writeBack(Disk disk, boolean durably) throws IOException {
     if (state == State.WRITTEN && (!durably || trySync(disk.within(path)))) {
@@ -65,7 +76,7 @@ final class Buffered {
     if (!isLogged()) {
       return;
     }
-    String temporary = DiskPath.join(DiskPath.parent(path), "tmp_redo_" + DiskPath.name(path));
+    String temporary = DiskPath.join(DiskPath.parent(path), copyName());
     disk.deleteRecursively(temporary);
     if (state == State.DOUBTFUL && disk.exists(path)) {
       disk.rename(path, temporary);

@@ -1,11 +1,15 @@
 package io.coppice.engine.redo;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.coppice.base.check.Threshold;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.DiskPath;
 import io.coppice.base.disk.ReadableFile;
 import io.coppice.base.disk.SubDisk;
 import io.coppice.base.disk.WritableFile;
+import io.coppice.base.error.Closing;
+import io.coppice.engine.runtime.Cleanup;
+import io.coppice.engine.runtime.IoAction;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
@@ -15,6 +19,7 @@ import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -31,6 +36,9 @@ public final class MemoryDirectory implements Disk {
   @GuardedBy("this")
   private boolean sealed;
 
+  @GuardedBy("this")
+  private long writtenBytes;
+
   private volatile boolean synced;
 
   /** A file or a directory. Written bytes never change, so readers share them. */
@@ -38,6 +46,9 @@ public final class MemoryDirectory implements Disk {
     final boolean directory;
     byte[] bytes = EMPTY;
     int size;
+
+    /** Null unless the file is open for writing. */
+    Writing writer;
 
     Node(boolean directory) {
       this.directory = directory;
@@ -159,6 +170,43 @@ public final class MemoryDirectory implements Disk {
     }
   }
 
+  /**
+   * Writes it into a new directory of a disk, where the open files go on. The caller syncs that
+   * directory's name.
+   *
+   * @param done runs before anything more is written
+   */
+  synchronized void moveTo(Disk target, Runnable done) throws IOException {
+    seal();
+    MemoryDirectory finished = copyOf("");
+    List<String> open = files().stream().filter(this::isOpen).toList();
+    for (String path : open) {
+      finished.delete(path);
+    }
+    finished.copyTo(target, synced);
+    Map<Writing, WritableFile> continued = new HashMap<>();
+    try {
+      for (String path : open) {
+        WritableFile file = target.create(path);
+        continued.put(file(path).writer, file);
+        file.write(content(path));
+        if (synced) {
+          file.sync();
+          target.syncDirectory(DiskPath.parent(path));
+        }
+      }
+    } catch (IOException | RuntimeException | Error e) {
+      Cleanup.run("close new files", () -> Closing.all(List.copyOf(continued.values())));
+      throw e;
+    }
+    continued.forEach((writer, file) -> writer.moved = file);
+    done.run();
+  }
+
+  private synchronized boolean isOpen(String path) {
+    return nodes.get(path).writer != null;
+  }
+
   /** Whether a directory of a disk has all its files. */
   boolean isCopiedTo(Disk target) throws IOException {
     for (String path : files()) {
@@ -218,10 +266,22 @@ public final class MemoryDirectory implements Disk {
   }
 
   @Override
-  public synchronized WritableFile create(String path) throws IOException {
+  public WritableFile create(String path) throws IOException {
+    return create(path, () -> {});
+  }
+
+  /**
+   * @param overflow runs before a write that would make the directory too large, and may move it
+   */
+  synchronized WritableFile create(String path, IoAction overflow) throws IOException {
     Node node = new Node(false);
     add(path, node);
-    return new Writing(path, node);
+    node.writer = new Writing(path, node, overflow);
+    return node.writer;
+  }
+
+  private synchronized boolean hasRoom(int sizeBytes) {
+    return !Threshold.BUFFERED_DIRECTORY_BYTES.isExceededBy(writtenBytes + sizeBytes);
   }
 
   private synchronized void append(String path, Node node, ByteBuffer bytes) throws IOException {
@@ -230,6 +290,7 @@ public final class MemoryDirectory implements Disk {
     if (size > node.bytes.length) {
       node.bytes = Arrays.copyOf(node.bytes, Math.max(size, 2 * node.size));
     }
+    writtenBytes += bytes.remaining();
     bytes.get(node.bytes, node.size, size - node.size);
     node.size = size;
   }
@@ -354,12 +415,27 @@ public final class MemoryDirectory implements Disk {
   private final class Writing implements WritableFile {
     private final String path;
     private final Node node;
+    private final IoAction overflow;
     private long sizeBytes;
     private boolean closed;
 
-    Writing(String path, Node node) {
+    /** Null while the file is in memory. It is set under the directory's monitor. */
+    private volatile WritableFile moved;
+
+    Writing(String path, Node node, IoAction overflow) {
       this.path = path;
       this.node = node;
+      this.overflow = overflow;
+    }
+
+    /** Runs a step, unless the file has been moved. */
+    private boolean inMemory(IoAction step) throws IOException {
+      synchronized (MemoryDirectory.this) {
+        if (moved == null) {
+          step.run();
+        }
+        return moved == null;
+      }
     }
 
     @Override
@@ -368,13 +444,20 @@ public final class MemoryDirectory implements Disk {
         throw new ClosedChannelException();
       }
       int count = bytes.remaining();
-      append(path, node, bytes);
+      if (moved == null && !hasRoom(count)) {
+        overflow.run();
+      }
+      if (!inMemory(() -> append(path, node, bytes))) {
+        moved.write(bytes);
+      }
       sizeBytes += count;
     }
 
     @Override
-    public void sync() {
-      synced = true;
+    public void sync() throws IOException {
+      if (!inMemory(() -> synced = true)) {
+        moved.sync();
+      }
     }
 
     @Override
@@ -383,8 +466,11 @@ public final class MemoryDirectory implements Disk {
     }
 
     @Override
-    public void close() {
+    public void close() throws IOException {
       closed = true;
+      if (!inMemory(() -> node.writer = null)) {
+        moved.close();
+      }
     }
   }
 

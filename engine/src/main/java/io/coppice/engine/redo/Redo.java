@@ -5,6 +5,7 @@ import io.coppice.base.disk.AtomicFile;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.DiskPath;
 import io.coppice.base.disk.LocalDisk;
+import io.coppice.base.disk.SecondNames;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.error.IoFailures;
@@ -50,6 +51,8 @@ public final class Redo {
 
   private static final long MAX_LOGGED_BYTES =
       Math.min(32 << 20, Runtime.getRuntime().maxMemory() / 64);
+
+  private static final long MIN_FREE_BYTES = 1 << 20;
 
   private static final System.Logger LOG = System.getLogger(Redo.class.getName());
 
@@ -112,6 +115,27 @@ public final class Redo {
     }
     inDoubt = true; // the ended process may not have synced what was read
     Cleanup.run("replay the redo log", this::empty);
+    if (inDoubt && isDiskFull()) {
+      Cleanup.run("sync the redo log", this::keepLog);
+    }
+  }
+
+  /** Makes the log durable as it is, so that statements can free space. */
+  private void keepLog() throws IOException {
+    for (long last : RedoRecords.lastNumber(disk).stream().toList()) {
+      disk.syncFile(RedoRecords.path(last));
+      disk.syncDirectory(RedoRecords.DIRECTORY);
+      inDoubt = false;
+    }
+  }
+
+  /** Whether the room may not suffice for a new log and the files of its directories. */
+  boolean isDiskFull() {
+    try {
+      return disk.freeBytes() < MIN_FREE_BYTES + 2 * directories.loggedBytes();
+    } catch (IOException unknown) {
+      return false;
+    }
   }
 
   /** The system's cache may hold files whose sync has failed, so a start writes all anew. */
@@ -133,6 +157,29 @@ public final class Redo {
     contents
         .directories()
         .forEach((path, logged) -> directories.add(buffered(path, logged, State.LOGGED)));
+  }
+
+  /** Shows a small directory from memory from now on, because another process may delete it. */
+  public void keep(String path) {
+    if (directories.holding(path) != null || directories.loggedBytes() >= MAX_LOGGED_BYTES) {
+      return;
+    }
+    try {
+      List<Disk.Entry> entries = disk.list(path);
+      long sizeBytes = entries.stream().mapToLong(Disk.Entry::sizeBytes).sum();
+      if (Threshold.BUFFERED_DIRECTORY_BYTES.isExceededBy(sizeBytes)) {
+        return;
+      }
+      MemoryDirectory files = new MemoryDirectory();
+      for (Disk.Entry entry : entries) {
+        SecondNames.copy(disk, path + "/" + entry.name(), files, entry.name());
+      }
+      if (disk.exists(path)) { // otherwise its deletion may have shortened the list
+        directories.add(buffered(path, new RedoRecords.Logged(files, true, false), State.LOGGED));
+      }
+    } catch (IOException e) {
+      LOG.log(System.Logger.Level.DEBUG, path + " is read from the disk", e);
+    }
   }
 
   /** A data directory with some logged parts of one table, for reading. */
@@ -169,7 +216,7 @@ public final class Redo {
       if (inDoubt && !logged.isEmpty()) {
         replace(); // otherwise a crash could keep only some parts of a commit
       } else if (log != null && !log.hasFailed() && logged.stream().anyMatch(one -> one.durable)) {
-        log.flush(log.add(new byte[0]), true);
+        log.flush(log.add(new byte[0], true), true);
       }
       writeBack(logged);
       deleteLog();
@@ -409,7 +456,7 @@ public final class Redo {
         }
       }
       usedNanos = time.monotonicNanos();
-      open.flush(open.add(record), durable);
+      open.flush(open.add(record, durable), durable);
     } catch (IOException | RuntimeException | Error e) {
       added.forEach(directories::remove);
       throw e;
@@ -466,7 +513,7 @@ public final class Redo {
           synchronized (directory) {
             if (directory.state == State.LOGGED) {
               addTemporary(temporary, directory.files.copyOf(""));
-              forgotten.merge(DiskPath.parent(directory.path), open.add(change), Math::max);
+              forgotten.merge(DiskPath.parent(directory.path), open.add(change, false), Math::max);
               directories.remove(directory);
               done[0] = true;
             }
@@ -486,6 +533,11 @@ public final class Redo {
     release(holder == null ? directories.below(path) : List.of(holder));
   }
 
+  /** The same for the logged ones below a directory. Running statements keep theirs. */
+  public void releaseLogged(String directory) throws IOException {
+    release(directories.below(directory).stream().filter(Buffered::isLogged).toList());
+  }
+
   private void release(List<Buffered> all) throws IOException {
     for (Buffered directory : all) {
       writeTemporary(directory);
@@ -501,7 +553,7 @@ public final class Redo {
       byte[] change = RedoRecords.forget(written.stream().map(one -> one.path).toList());
       withLog(
           open -> {
-            open.flush(open.add(change), true);
+            open.flush(open.add(change, true), true);
             written.forEach(directories::remove);
           });
     } finally {
@@ -512,10 +564,13 @@ public final class Redo {
   private void writeTemporary(Buffered directory) throws IOException {
     synchronized (directory) {
       if (directory.state == State.TEMPORARY) {
-        directory.files.seal();
         disk.deleteRecursively(directory.path); // an earlier attempt may have failed
-        directory.files.copyTo(disk.within(directory.path), directory.files.isSynced());
-        directories.remove(directory);
+        try {
+          directory.files.moveTo(disk.within(directory.path), () -> directories.remove(directory));
+        } catch (IOException e) {
+          Cleanup.run("delete " + directory.path, () -> disk.deleteRecursively(directory.path));
+          throw e;
+        }
       }
     }
   }

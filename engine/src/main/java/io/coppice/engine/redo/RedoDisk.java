@@ -10,7 +10,9 @@ import io.coppice.base.disk.ReadableFile;
 import io.coppice.base.disk.SecondNames;
 import io.coppice.base.disk.WritableFile;
 import io.coppice.engine.redo.Buffered.State;
+import io.coppice.engine.runtime.IoAction;
 import java.io.IOException;
+import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.FileAlreadyExistsException;
 import java.util.List;
 import java.util.Map;
@@ -81,16 +83,30 @@ public final class RedoDisk implements Disk {
         : new Place(holder.files, holder.within(whole));
   }
 
-  private Place toChange(String path) throws IOException {
+  private interface Change {
+    void at(MemoryDirectory files, String path) throws IOException;
+  }
+
+  /**
+   * Changes a path if it lies in a temporary directory in memory, which no other thread's write
+   * moves to the disk meanwhile. Otherwise it makes the path an ordinary one.
+   */
+  private boolean changedInMemory(String path, Change change) throws IOException {
     String whole = whole(path);
     Buffered holder = redo.directories.holding(whole);
-    if (holder != null && holder.state == State.TEMPORARY) {
-      return new Place(holder.files, holder.within(whole));
+    if (holder == null) {
+      return false;
     }
-    if (holder != null) {
-      redo.release(whole);
+    if (holder.state == State.TEMPORARY) {
+      synchronized (holder) {
+        if (holder.state == State.TEMPORARY) {
+          change.at(holder.files, holder.within(whole));
+          return true;
+        }
+      }
     }
-    return new Place(disk, path);
+    redo.release(whole);
+    return false;
   }
 
   // Reading
@@ -156,6 +172,8 @@ public final class RedoDisk implements Disk {
         .filter(wanted)
         .forEach(name -> all.put(name, new Entry(name, true, 0)));
     stored.forEach(entry -> all.put(entry.name(), entry));
+    // The opening of a table would take these for leftovers, and delete them.
+    buffered.forEach(one -> all.remove(one.copyName()));
     return List.copyOf(all.values());
   }
 
@@ -185,11 +203,13 @@ public final class RedoDisk implements Disk {
 
   @Override
   public WritableFile create(String path) throws IOException {
-    Place place = toChange(path);
-    if (!place.inMemory()) {
-      redo.requireNoDoubt();
+    WritableFile[] created = {null};
+    IoAction overflow = () -> redo.release(whole(path));
+    if (changedInMemory(path, (files, within) -> created[0] = files.create(within, overflow))) {
+      return created[0];
     }
-    return place.disk().create(place.path());
+    redo.requireNoDoubt();
+    return disk.create(path);
   }
 
   @Override
@@ -200,8 +220,9 @@ public final class RedoDisk implements Disk {
         redo.addTemporary(whole(top), new MemoryDirectory());
       }
     }
-    Place place = toChange(directory);
-    place.disk().createDirectories(place.path());
+    if (!changedInMemory(directory, MemoryDirectory::createDirectories)) {
+      disk.createDirectories(directory);
+    }
   }
 
   @Override
@@ -225,8 +246,7 @@ public final class RedoDisk implements Disk {
       throws IOException {
     String within = holder.within(source);
     if (holder.state == State.TEMPORARY && holder.equals(redo.directories.holding(target))) {
-      holder.files.rename(within, holder.within(target));
-      return true;
+      return changedInMemory(to, (files, name) -> files.rename(within, name));
     }
     if (!isTemporary(DiskPath.name(target))
         || !DiskPath.parent(target).equals(DiskPath.parent(holder.path))
@@ -246,10 +266,10 @@ public final class RedoDisk implements Disk {
 
   @Override
   public void replace(String from, String to) throws IOException {
-    Place source = toChange(from);
-    Place target = toChange(to);
-    if (source.inMemory() && source.disk().equals(target.disk())) {
-      source.disk().replace(source.path(), target.path());
+    Buffered holder = redo.directories.holding(whole(from));
+    if (holder != null
+        && holder.equals(redo.directories.holding(whole(to)))
+        && changedInMemory(from, (files, name) -> files.replace(name, holder.within(whole(to))))) {
       return;
     }
     redo.requireNoDoubt();
@@ -260,9 +280,7 @@ public final class RedoDisk implements Disk {
 
   @Override
   public void link(String from, String to) throws IOException {
-    Place target = toChange(to);
-    if (target.inMemory()) {
-      SecondNames.copy(this, from, target.disk(), target.path());
+    if (changedInMemory(to, (files, within) -> SecondNames.copy(this, from, this, to))) {
       return;
     }
     redo.requireNoDoubt();
@@ -278,18 +296,24 @@ public final class RedoDisk implements Disk {
 
   @Override
   public void syncFile(String path) throws IOException {
-    Place place = toChange(path);
-    place.disk().syncFile(place.path());
+    if (!changedInMemory(path, MemoryDirectory::syncFile)) {
+      disk.syncFile(path);
+    }
   }
 
   @Override
   public void delete(String path) throws IOException {
-    Place place = toChange(path);
-    if (place.inMemory() && !place.path().isEmpty()) {
-      place.disk().delete(place.path());
-    } else if (place.inMemory() && place.disk().list("").isEmpty()) {
-      redo.deleteTemporary(whole(path));
-    } else {
+    Change deletion =
+        (files, within) -> {
+          if (!within.isEmpty()) {
+            files.delete(within);
+          } else if (files.list("").isEmpty()) {
+            redo.deleteTemporary(whole(path));
+          } else {
+            throw new DirectoryNotEmptyException(describe(path));
+          }
+        };
+    if (!changedInMemory(path, deletion)) {
       redo.release(whole(path));
       disk.delete(path);
     }
@@ -297,22 +321,56 @@ public final class RedoDisk implements Disk {
 
   @Override
   public void deleteRecursively(String directory) throws IOException {
-    if (toChange(directory).inMemory()) {
-      redo.deleteTemporary(whole(directory));
-    } else {
-      redo.release(whole(directory));
-      redo.syncForgotten(whole(directory));
-      if (!isTemporary(directory) || disk.exists(directory)) { // most have been in memory
-        disk.deleteRecursively(directory);
-      }
+    String whole = whole(directory);
+    if (changedInMemory(directory, (files, within) -> redo.deleteTemporary(whole))) {
+      return;
     }
+    makingRoom(
+        directory,
+        name -> isOrdinary(DiskPath.join(whole, name)),
+        () -> {
+          redo.release(whole);
+          redo.syncForgotten(whole);
+        });
+    if (!isTemporary(directory) || disk.exists(directory)) { // most have been in memory
+      disk.deleteRecursively(directory);
+    }
+  }
+
+  private boolean isOrdinary(String whole) {
+    return redo.directories.holding(whole) == null && redo.directories.below(whole).isEmpty();
   }
 
   @Override
   public void syncDirectory(String directory) throws IOException {
-    Place place = toChange(directory);
-    redo.syncForgotten(whole(directory));
-    place.disk().syncDirectory(place.path());
+    if (!changedInMemory(directory, MemoryDirectory::syncDirectory)) {
+      makingRoom(
+          directory,
+          name -> name.startsWith("delete_tmp_"),
+          () -> redo.syncForgotten(whole(directory)));
+      disk.syncDirectory(directory);
+    }
+  }
+
+  /**
+   * Runs the log's step of a deletion. On a full disk it needs the room of the entries that are to
+   * be deleted afterwards, so those go first.
+   */
+  private void makingRoom(String directory, Predicate<String> doomed, IoAction step)
+      throws IOException {
+    try {
+      step.run();
+    } catch (IOException e) {
+      if (!redo.isDiskFull()) {
+        throw e;
+      }
+      List<Entry> entries = disk.list(directory, doomed.and(name -> !Buffered.isCopy(name)));
+      disk.syncDirectory(directory);
+      for (Entry entry : entries) {
+        disk.deleteRecursively(DiskPath.join(directory, entry.name()));
+      }
+      step.run();
+    }
   }
 
   // The disk itself

@@ -5,6 +5,7 @@ import io.coppice.base.disk.AtomicFile;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.LocalDisk;
 import io.coppice.base.disk.WritableFile;
+import io.coppice.engine.runtime.Cleanup;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -75,17 +76,22 @@ final class RedoLog {
       disk.syncDirectory(RedoRecords.DIRECTORY);
       return new RedoLog(file, fence);
     } catch (IOException | RuntimeException | Error e) {
-      try (file) {
-        throw e;
-      }
+      Cleanup.run("close " + temporary, file::close);
+      Cleanup.run("delete " + temporary, () -> disk.deleteRecursively(temporary)); // it takes room
+      throw e;
     }
   }
 
-  /** Puts changes behind all earlier ones, and returns their number for {@link #flush}. */
-  long add(byte[] changes) {
+  /**
+   * Puts changes behind all earlier ones, and returns their number for {@link #flush}.
+   *
+   * @param durable whether whoever writes them must sync them, so that no later write can fail them
+   */
+  long add(byte[] changes, boolean durable) {
     lock.lock();
     try {
       waiting.add(changes);
+      wanted = durable ? added + 1 : wanted;
       return ++added;
     } finally {
       lock.unlock();

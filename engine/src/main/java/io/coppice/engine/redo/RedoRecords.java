@@ -68,6 +68,10 @@ public final class RedoRecords {
     static Contents none() {
       return new Contents(0, new TreeMap<>(), 0);
     }
+
+    public boolean has(String path) {
+      return directories.containsKey(path);
+    }
   }
 
   static String path(long number) {

@@ -7,6 +7,7 @@ import io.coppice.base.check.SmallThresholds;
 import io.coppice.base.check.Threshold;
 import io.coppice.base.disk.AtomicFile;
 import io.coppice.base.disk.Disk;
+import io.coppice.base.disk.WritableFile;
 import io.coppice.base.disk.sim.FaultyDisk;
 import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.error.EngineException;
@@ -14,6 +15,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.base.seed.Seeds;
 import io.coppice.base.time.SimTime;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -201,6 +203,85 @@ class RedoFaultsTest {
       long whole = log.starts().stream().skip(2).filter(start -> start <= cut).count();
       assertThat(partsIn(Arrays.copyOf(log.bytes(), size))).isEqualTo(whole);
     }
+  }
+
+  /** The opening of a table deletes the temporary directories that it lists, file by file. */
+  @Test
+  void theOpeningOfATableTakesNoFileFromACheckpoint() throws IOException {
+    SimDisk stored = tables(0);
+    FaultyDisk disk = new FaultyDisk(stored);
+    Redo redo = redo(disk);
+    redo.start();
+    RedoDisk table = new RedoDisk(redo, disk).within("store/a");
+    table.buffering().createDirectories("tmp_1");
+    AtomicFile.write(table, "tmp_1/data.bin", new byte[] {1});
+    redo.commit(List.of(new Redo.Rename("store/a/tmp_1", "store/a/part_1", true, false)));
+    disk.beforeEach(
+        operation -> {
+          try {
+            if (operation.startsWith("rename store/a/")) {
+              for (Disk.Entry leftover : table.list("", name -> name.startsWith("tmp_"))) {
+                table.delete(leftover.name() + "/data.bin");
+              }
+            }
+          } catch (IOException e) {
+            throw new UncheckedIOException(e);
+          }
+        });
+
+    redo.stop();
+
+    assertThat(stored.reboot().exists("store/a/part_1/data.bin")).isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theOpenFilesOfADirectoryGoOnWhenItOutgrowsTheMemory(boolean syncedBefore)
+      throws IOException {
+    SimDisk stored = tables(0);
+    Redo redo = redo(stored);
+    redo.start();
+    RedoDisk table = new RedoDisk(redo, stored).within("store/a");
+    table.buffering().createDirectories("tmp_1/p.proj");
+    try (WritableFile small = table.create("tmp_1/p.proj/small");
+        WritableFile large = table.create("tmp_1/large")) {
+      small.write(ByteBuffer.wrap(new byte[] {1}));
+      if (syncedBefore) {
+        small.sync();
+        table.syncDirectory("tmp_1/p.proj");
+      }
+      large.write(ByteBuffer.allocate(10));
+      large.write(ByteBuffer.allocate(2 << 20));
+      assertThat(redo.canCommit("store/a/tmp_1")).isFalse();
+      large.sync();
+      if (!syncedBefore) {
+        small.sync();
+        table.syncDirectory("tmp_1/p.proj");
+      }
+    }
+    table.syncDirectory("tmp_1");
+    table.syncDirectory("");
+
+    SimDisk found = stored.reboot();
+    assertThat(found.readAll("store/a/tmp_1/p.proj/small", 9)).containsExactly(1);
+    assertThat(found.sizeBytes("store/a/tmp_1/large")).isEqualTo(10 + (2 << 20));
+  }
+
+  /** Otherwise a later write could fail it, although a start finds it. */
+  @Test
+  void aCommitIsSyncedByWhoeverWritesIt() throws IOException {
+    FaultyDisk disk = new FaultyDisk(new SimDisk(0));
+    disk.createDirectories(RedoRecords.DIRECTORY);
+    RedoLog log = RedoLog.create(disk, 1, new byte[0], () -> {});
+    byte[] change = RedoRecords.forget(List.of("store/a/part_1"));
+    long durable = log.add(change, true);
+    log.flush(log.add(change, false), false);
+    disk.fullFrom(0);
+    assertThatThrownBy(() -> log.flush(log.add(change, false), false))
+        .isInstanceOf(IOException.class);
+
+    log.flush(durable, true);
+    log.close();
   }
 
   @Test

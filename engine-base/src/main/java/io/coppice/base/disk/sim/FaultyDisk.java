@@ -20,6 +20,7 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Random;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
@@ -77,6 +78,7 @@ public final class FaultyDisk implements Disk {
   private long actAfter = NEVER;
 
   private volatile Runnable action = () -> {};
+  private volatile Consumer<String> watcher = name -> {};
   private volatile Predicate<String> unsynced = path -> false;
 
   /** Borrows {@code disk}. */
@@ -133,6 +135,12 @@ public final class FaultyDisk implements Disk {
     return this;
   }
 
+  /** Shows each operation to a watcher first. While that waits, other threads can use the disk. */
+  public FaultyDisk beforeEach(Consumer<String> newWatcher) {
+    watcher = newWatcher;
+    return this;
+  }
+
   /** Cancels the failures, the full disk and the action that were ordered. */
   public FaultyDisk heal() {
     synchronized (lock) {
@@ -184,7 +192,9 @@ public final class FaultyDisk implements Disk {
     return this;
   }
 
-  /** The sync of such new files and directories does nothing, as if the program had forgotten it. */
+  /**
+   * The sync of such new files and directories does nothing, as if the program had forgotten it.
+   */
   public FaultyDisk skipSyncs(Predicate<String> paths) {
     unsynced = paths;
     return this;
@@ -205,6 +215,7 @@ public final class FaultyDisk implements Disk {
   }
 
   private long operation(String name, boolean writes) throws IOException {
+    watcher.accept(name);
     synchronized (lock) {
       long number = operations++;
       if (names.size() < MAX_NAMED) {
