@@ -298,7 +298,9 @@ class ReadOnlyCommitsTest {
           done -> {
             if (done.endsWith("coppice.journal")) {
               time.advance(Duration.ofSeconds(1));
-              run(writer, catalog ? "EXCHANGE TABLES b AND c" : "INSERT INTO b VALUES (1)");
+              run(
+                  writer,
+                  catalog ? "EXCHANGE TABLES b AND c" : "ALTER TABLE b ATTACH PARTITION 1 FROM a");
             }
           };
       try (Engine engine =
@@ -313,6 +315,34 @@ class ReadOnlyCommitsTest {
         } else {
           assertThat(count(engine, "a")).isEqualTo("3");
         }
+      }
+    }
+  }
+
+  /** Regression: each new part counted as a change, although the redo log explains it. */
+  @Test
+  @Tag("extended")
+  void besideAWriterThatCommitsAllTheTime() throws IOException {
+    SimDisk sim = tables.reboot();
+    SimTime time = new SimTime(0);
+    try (Engine writer =
+        Engine.open(EngineConfig.on(sim).withThreads(1).withBackgroundThreads(0).withTime(time))) {
+      Consumer<String> write =
+          done -> {
+            if (done.matches("list store/[^/]*/[^/]*|read coppice_redo/.*")) {
+              time.advance(Duration.ofMillis(100)); // so slowly that each part gets its files
+              run(writer, "BEGIN; INSERT INTO b VALUES (1); INSERT INTO c VALUES (1); COMMIT");
+            }
+          };
+      try (Engine engine =
+          Engine.open(
+              EngineConfig.on(watched(sim, write))
+                  .withThreads(1)
+                  .withTime(time)
+                  .withReadOnly(true))) {
+        long commits = Long.parseLong(count(engine, "b"));
+        assertThat(commits).isPositive();
+        assertThat(count(engine, "c")).isEqualTo(Long.toString(3 + commits));
       }
     }
   }

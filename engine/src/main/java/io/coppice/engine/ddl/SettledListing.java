@@ -9,13 +9,17 @@ import io.coppice.engine.catalog.UnfinishedChange;
 import io.coppice.engine.disks.Disks;
 import io.coppice.engine.disks.Listing;
 import io.coppice.engine.insert.CommitRecords;
+import io.coppice.engine.redo.Redo;
 import io.coppice.engine.redo.RedoRecords;
 import io.coppice.engine.runtime.IoAction;
+import io.coppice.parts.name.PartName;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.NoSuchFileException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -27,7 +31,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.Function;
-import java.util.function.Supplier;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
 /**
@@ -37,6 +41,9 @@ import java.util.regex.Pattern;
  * redo log. If both lists agree, those files tell of every commit that is half done. Directories
  * that have changed are listed again alone, because the shorter that takes the likelier it
  * succeeds. If they never agree, the tables whose lists differ the last time are in doubt.
+ *
+ * <p>The parts of the redo log need not agree, because the log alone says which of them count. So
+ * small commits do not hold a reader up.
  */
 final class SettledListing {
   private static final int MIN_ATTEMPTS = 10;
@@ -62,10 +69,13 @@ final class SettledListing {
    * @param definitions the texts of its files of SQL, by their paths
    */
   private record Directory(SortedMap<String, Disk.Entry> entries, Map<String, String> definitions) {
-    /** What a commit can change. */
-    List<?> committed() {
+    /** What a commit can change, without the parts that a log has. */
+    List<?> committed(String path, RedoRecords.Contents log) {
       return List.of(
-          entries.keySet().stream().filter(name -> !isTemporary(name)).toList(), definitions);
+          entries.keySet().stream()
+              .filter(name -> !isTemporary(name) && !log.has(path + "/" + name))
+              .toList(),
+          definitions);
     }
   }
 
@@ -73,7 +83,32 @@ final class SettledListing {
    * @param doubts gives the reason why a table may have only a part of a commit
    */
   record Found(
-      Listing listing, RedoRecords.Contents logged, Function<UUID, Optional<String>> doubts) {}
+      Listing listing, RedoRecords.Contents logged, Function<UUID, Optional<String>> doubts) {
+    /** Gives a reader the logged parts, and the patches, which do not wait for a lifetime. */
+    void showIn(Redo redo) {
+      redo.show(logged);
+      listing
+          .directories()
+          .forEach(
+              (path, entries) ->
+                  activePatches(entries).forEach(one -> redo.keep(path + "/" + one)));
+    }
+  }
+
+  private static List<PartName> activePatches(List<Disk.Entry> entries) {
+    List<PartName> active = new ArrayList<>();
+    entries.stream()
+        .flatMap(entry -> PartName.tryParse(entry.name()).stream())
+        .filter(PartName::patch)
+        .sorted(Comparator.comparingLong(PartName::level).reversed())
+        .forEachOrdered(
+            patch -> {
+              if (active.stream().noneMatch(merged -> merged.covers(patch))) {
+                active.add(patch);
+              }
+            });
+    return active;
+  }
 
   private SettledListing(Disks disks) {
     this.disks = disks;
@@ -106,7 +141,7 @@ final class SettledListing {
 
   private Found settle(CommitRecords records, IoAction readPending, TimeSource time)
       throws IOException {
-    readAgain(paths());
+    list(paths());
     long begun = time.monotonicNanos();
     Set<String> busy = new TreeSet<>();
     for (int attempt = 1; ; attempt++) {
@@ -116,17 +151,16 @@ final class SettledListing {
       UnfinishedChange change = UnfinishedChange.of(disk, disks.otherRoots());
       CommitRecords.HalfCommitted inserts = records.halfCommitted();
       readPending.run();
-      Supplier<RedoRecords.Contents> log = RedoRecords.copy(disk);
-      Set<String> changed = readAgain(busy);
+      RedoRecords.Contents logged = RedoRecords.read(disk);
+      Set<String> changed = readAgain(busy, logged);
       if (changed.isEmpty() || last) {
         Set<String> others = paths();
         others.addAll(seen.keySet());
         others.removeAll(busy);
-        changed.addAll(readAgain(others));
+        changed.addAll(readAgain(others, logged));
         busy.addAll(changed);
       }
       if (last || (changed.isEmpty() && inserts.unnamed().isEmpty())) {
-        RedoRecords.Contents logged = log.get();
         for (String path : logged.directories().keySet()) {
           beside(path).put(name(path), new Disk.Entry(name(path), true, 0));
         }
@@ -166,19 +200,39 @@ final class SettledListing {
     }
   }
 
-  /** Reads some directories, and returns those that differ from the last time. */
-  private Set<String> readAgain(Collection<String> paths) {
-    Set<String> changed = new HashSet<>();
+  private void list(Collection<String> paths) {
     for (String path : paths) {
       Optional<Directory> now = read(path);
-      Optional<Directory> before = seen.getOrDefault(path, Optional.empty());
       seen.put(path, now);
       now.filter(one -> !one.definitions().isEmpty()).ifPresent(any -> ofCatalog.add(path));
-      if (!now.map(Directory::committed).equals(before.map(Directory::committed))) {
-        changed.add(path);
+    }
+  }
+
+  /**
+   * Lists some directories as they were when a log was read, and returns those that may differ from
+   * the last time.
+   */
+  private Set<String> readAgain(Collection<String> paths, RedoRecords.Contents log)
+      throws IOException {
+    Map<String, Optional<List<?>>> before = new HashMap<>();
+    paths.forEach(path -> before.put(path, committed(path, log)));
+    list(paths);
+    Set<String> changed = new HashSet<>(paths);
+    Predicate<String> unchanged = path -> committed(path, log).equals(before.get(path));
+    changed.removeIf(unchanged);
+    if (!changed.isEmpty()) {
+      for (String later : RedoRecords.read(disk).directories().keySet()) {
+        if (!log.has(later) && changed.contains(DiskPath.parent(later))) {
+          beside(later).remove(name(later));
+        }
       }
+      changed.removeIf(unchanged);
     }
     return changed;
+  }
+
+  private Optional<List<?>> committed(String path, RedoRecords.Contents log) {
+    return seen.getOrDefault(path, Optional.empty()).map(one -> one.committed(path, log));
   }
 
   /** Empty if it cannot be listed. Opening its table then gives the error. */

@@ -131,7 +131,7 @@ public final class TableRegistry implements Tables {
                     config.time()))
             : Optional.empty();
     found.ifPresent(settled -> resources.disks().list(settled.listing()));
-    found.ifPresent(settled -> resources.redo().show(settled.logged()));
+    found.ifPresent(settled -> settled.showIn(resources.redo()));
     catalog =
         Catalog.load(
             resources.disks().listing().over(disk, ""),
