@@ -15,6 +15,7 @@ final class Search {
           Threshold.FINAL_LARGE_PART_TIMES,
           Threshold.MUTATION_SET_BYTES,
           Threshold.BUFFERED_PART_BYTES,
+          Threshold.BUFFERED_DIRECTORY_BYTES,
           Threshold.BUSY_COMMITS,
           Threshold.PATCH_SHARE,
           Threshold.PATCH_ROWS,
