@@ -32,8 +32,9 @@ public final class ChangedCells {
     return rows.getOrDefault(partition, Collections.emptyNavigableMap());
   }
 
-  public void add(String partition, long block, long offset) {
-    offsets(partition, block).add((int) offset);
+  /** Returns false if the row was there already. */
+  public boolean add(String partition, long block, long offset) {
+    return offsets(partition, block).checkedAdd((int) offset);
   }
 
   /** Takes a row out, and returns whether it was there. */

@@ -4,13 +4,11 @@ import io.coppice.base.duty.Cancellation;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.BatchStream;
 import io.coppice.parts.scan.VirtualColumns;
+import io.coppice.parts.set.ChangedCells;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartState;
 import java.io.IOException;
-import java.util.BitSet;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
@@ -65,8 +63,10 @@ public final class RowIdCheck {
   }
 
   private boolean hasOwnIds(PartName part) throws IOException {
-    for (long from = part.minBlock(); from <= part.maxBlock(); from += BLOCKS_PER_PASS) {
-      Map<Long, BitSet> seen = new HashMap<>();
+    for (long next = part.minBlock(); next != Long.MAX_VALUE; ) {
+      long from = next;
+      next = Long.MAX_VALUE; // patches take block numbers too, so most have no rows
+      ChangedCells seen = new ChangedCells();
       try (BatchStream rows =
           reader
               .scanCommitted(part::equals)
@@ -83,16 +83,13 @@ public final class RowIdCheck {
             if (block < part.minBlock() || block > part.maxBlock()) {
               return false;
             }
-            // Only a part of more than two billion rows without ids leads to larger offsets.
-            if (block >= from
-                && block < from + BLOCKS_PER_PASS
-                && offset == (int) offset
-                && offset >= 0) {
-              BitSet ofBlock = seen.computeIfAbsent(block, any -> new BitSet());
-              if (ofBlock.get((int) offset)) {
-                return false;
-              }
-              ofBlock.set((int) offset);
+            // Only a part of more than four billion rows without ids leads to larger offsets.
+            if (block >= from + BLOCKS_PER_PASS) {
+              next = Math.min(next, block);
+            } else if (block >= from
+                && offset >>> Integer.SIZE == 0
+                && !seen.add(part.partition(), block, offset)) {
+              return false;
             }
           }
         }
