@@ -11,6 +11,7 @@ import io.coppice.engine.producer.ProducerInsert;
 import io.coppice.engine.producer.ProducerTree;
 import io.coppice.engine.resources.EngineResources;
 import io.coppice.engine.view.ManagedStorage;
+import io.coppice.engine.view.Tables;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.parts.row.RecordShape;
 import io.coppice.parts.row.RowBuffer;
@@ -340,6 +341,11 @@ public final class Appender implements AutoCloseable {
   /** As {@link #flush}, before a statement changes a table. Only the owner learns of a failure. */
   @Internal
   public void flushForStatement() {
+    if (upserts()
+        && Tables.holder(table()) instanceof AbstractMergeTreeStorage parts
+        && parts.isPausedByThisThread()) {
+      return; // its commit waits for this statement, whose first attempt has flushed it
+    }
     lock.lock();
     try {
       awaitAppended();

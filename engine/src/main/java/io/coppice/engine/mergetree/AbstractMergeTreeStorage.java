@@ -242,6 +242,11 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
     return updates.pause();
   }
 
+  /** Whether this thread is within {@link #pauseUpdates}. */
+  public boolean isPausedByThisThread() {
+    return updates.isPausedByThisThread();
+  }
+
   /** Deletes the files of dropped parts. Those that a scan reads go when it ends. */
   void deleteDropped() {}
 

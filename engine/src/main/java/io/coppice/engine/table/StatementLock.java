@@ -19,6 +19,10 @@ public final class StatementLock {
     void close();
   }
 
+  boolean isHeldByThisThread() {
+    return lock.isHeldByCurrentThread();
+  }
+
   /** Waits for the lock. Throws as {@link Cancellation#check} does. */
   Held take() {
     try {

@@ -266,6 +266,11 @@ public final class TableUpdates {
     return Replication.of(table.create()) ? () -> {} : turn.take();
   }
 
+  /** Whether this thread is within a {@link #pause}. */
+  public boolean isPausedByThisThread() {
+    return turn.isHeldByThisThread();
+  }
+
   /**
    * Returns the partitions whose rows need new ids first; the update is done if there are none.
    * Empty if it finds more rows than a limit.
