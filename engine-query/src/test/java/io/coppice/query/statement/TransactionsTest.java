@@ -579,10 +579,9 @@ class TransactionsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"SELECT 1", "BEGIN", "SET standard_sql = 1"})
-  void thePartOfAPatchCannotBeNamed(String first) throws IOException {
+  void aPartWithPatchesCanBeNamed(String first) throws IOException {
     run(other, WITH_IDS + "; " + FILL + "; UPDATE u SET v = 1 WHERE k = 1");
-    fails(first + "; " + DISTINCT, ErrorCode.NOT_IMPLEMENTED);
-    run(other, "ALTER TABLE u APPLY PATCHES; " + first + "; " + DISTINCT);
+    run(other, first + "; " + DISTINCT);
     assertThat(run(other, "SELECT k FROM u ORDER BY k")).isEqualTo("0\n1\n2\n3");
   }
 

@@ -165,7 +165,7 @@ public final class RowPlaces {
         .toList();
   }
 
-  /** Patches are written first, into a part with a new name. */
+  /** Checks a statement with a step that first writes the patches, into parts with new names. */
   public void requireUnpatched(List<Part> parts) {
     List<Part> patches = Patches.among(parts);
     if (reached(parts, NAMES).stream()
@@ -183,7 +183,6 @@ public final class RowPlaces {
    */
   public void checkBeforeStoring(PartReservations inUse) {
     List<Part> active = table.partSet().active();
-    requireUnpatched(active);
     if (settings.containsKey(SEEN)) {
       if (reached(active, places()).stream()
           .anyMatch(part -> !table.mutations().pending(part).isEmpty())) {

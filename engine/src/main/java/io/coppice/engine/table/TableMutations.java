@@ -163,7 +163,7 @@ public final class TableMutations {
       }
       Optional<BackgroundTask> work =
           (isMostlyDeleted(part, patches) ? merges.alone(name) : Optional.<BackgroundTask>empty())
-              .or(() -> begin(new Due(name, List.of(), patches), present));
+              .or(() -> begin(Due.ofPatches(name, patches), present));
       if (work.isPresent()) {
         return work;
       }
@@ -290,10 +290,18 @@ public final class TableMutations {
    * A part and the mutations that it can go through.
    *
    * @param patches that are written into it. If the part has no ALTER to follow, they are older
-   *     than its first mutation, and its mutations have to wait
+   *     than its first mutation
+   * @param together whether the mutations run with the patches, instead of waiting for them. They
+   *     do for an ALTER, and if they read the part's name
    */
-  private record Due(PartName part, List<Mutation> mutations, List<Part> patches) {
-    static Due of(PartName part, List<Mutation> todo, List<Part> active) {
+  private record Due(
+      PartName part, List<Mutation> mutations, List<Part> patches, boolean together) {
+    static Due ofPatches(PartName part, List<Part> patches) {
+      return new Due(part, List.of(), patches, false);
+    }
+
+    static Due of(
+        PartName part, List<Mutation> todo, List<Part> active, TableState.Present present) {
       List<Part> patches = Patches.of(part, active, Long.MAX_VALUE);
       long through = Math.max(todo.get(0).number(), lastAlter(todo));
       List<Part> first =
@@ -302,7 +310,14 @@ public final class TableMutations {
           first.size() < patches.size()
               ? patches.get(first.size()).name().dataVersion()
               : Long.MAX_VALUE;
-      return new Due(part, todo.stream().takeWhile(m -> m.number() < next).toList(), first);
+      List<Mutation> taken = todo.stream().takeWhile(m -> m.number() < next).toList();
+      return new Due(
+          part,
+          taken,
+          first,
+          first.isEmpty()
+              || lastAlter(taken) > 0
+              || taken.stream().anyMatch(one -> RowPlaces.areIn(one, present)));
     }
 
     /** The number of the last mutation that changes the definition; 0 if none does. */
@@ -315,7 +330,7 @@ public final class TableMutations {
     }
 
     List<Mutation> carriedOut() {
-      return patches.isEmpty() || lastAlter(mutations) > 0 ? mutations : List.of();
+      return together ? mutations : List.of();
     }
 
     PartName result() {
@@ -355,7 +370,8 @@ public final class TableMutations {
           todo.isEmpty()
               ? Optional.empty()
               : begin(
-                  Due.of(part.get(), todo, table.partSet().patchesOf(part.get().partition())),
+                  Due.of(
+                      part.get(), todo, table.partSet().patchesOf(part.get().partition()), present),
                   present);
       if (run.isPresent()) {
         return run;
@@ -479,7 +495,7 @@ public final class TableMutations {
     }
   }
 
-  /** One step, unless patches lie before an ALTER: see {@link MutationChain}. */
+  /** One step, unless mutations run together with patches: see {@link MutationChain}. */
   private List<MutationChain.Step> steps(Due due, TableState.Present present) {
     List<Command> all = commands(due.carriedOut(), due.part(), present);
     if (due.patches().isEmpty() || due.carriedOut().isEmpty()) {
@@ -495,10 +511,10 @@ public final class TableMutations {
       List<Part> before =
           Patches.of(Mutations.through(due.part(), reached), due.patches(), mutation.number());
       if (!before.isEmpty()) {
+        // The part keeps its name, which the mutation may read.
         steps.add(
             new MutationChain.Step(
-                Mutations.through(due.part(), before.get(before.size() - 1).name().dataVersion())
-                    .text(),
+                steps.get(steps.size() - 1).result(),
                 before.stream().map(present::seen).toList(),
                 List.of()));
         start = end;
@@ -1116,7 +1132,9 @@ public final class TableMutations {
           patched.add(part);
           run =
               begin(
-                  todo.isEmpty() ? new Due(part, todo, patches) : Due.of(part, todo, allPatches),
+                  todo.isEmpty()
+                      ? Due.ofPatches(part, patches)
+                      : Due.of(part, todo, allPatches, present),
                   present);
         }
       }
@@ -1127,10 +1145,11 @@ public final class TableMutations {
         try {
           pool.run(run.get());
         } catch (EngineException e) {
-          if (!skipsDamaged || e.code().kind() != ErrorCode.Kind.CORRUPTION) {
+          if (skipsDamaged && e.code().kind() == ErrorCode.Kind.CORRUPTION) {
+            damaged.add(patched.get(patched.size() - 1));
+          } else if (!e.code().equals(ErrorCode.ABORTED) || ++failures == MAX_ATTEMPTS) {
             throw e;
           }
-          damaged.add(patched.get(patched.size() - 1));
         }
       } else if (merges.inUse().among(patched).isEmpty() && ++failures == MAX_ATTEMPTS) {
         throw EngineException.of(
@@ -1253,6 +1272,14 @@ public final class TableMutations {
             "table %s: a mutation was killed while it was applied to part %s",
             table.name().text(),
             run.source());
+      }
+      if (run.numbers().isEmpty()
+          && !MergeSurvey.awaitedByPlace(table, table.present(), List.of(run.source())).isEmpty()) {
+        throw EngineException.of(
+            ErrorCode.ABORTED,
+            "table %s: part %s is given up, because a mutation needs the name of its source",
+            table.name().text(),
+            run.result());
       }
       if (merges.isOutdated(run.ttl())) {
         throw merges.outdated(run.result());

@@ -101,6 +101,12 @@ final class PrivateParts {
     }
   }
 
+  /** Opens one of these parts under another name. */
+  LoadedPart open(Part part, PartName name) throws IOException {
+    String directory = directory(part);
+    return table.partSet().open(table.directory().beside(directory).within(directory), name);
+  }
+
   private synchronized void count(Part part, int sign) {
     sizeBytes += sign * part.loaded().orElseThrow().sizeBytes();
   }

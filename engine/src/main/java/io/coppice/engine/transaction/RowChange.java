@@ -7,7 +7,6 @@ import io.coppice.engine.table.HeldTable;
 import io.coppice.engine.table.PatchLimits;
 import io.coppice.engine.table.PatchWriter;
 import io.coppice.engine.table.RowIdCheck;
-import io.coppice.engine.table.RowPlaces;
 import io.coppice.engine.table.TableState;
 import io.coppice.expression.compile.Effects;
 import io.coppice.language.expression.Expression;
@@ -54,19 +53,17 @@ final class RowChange {
   }
 
   /** Runs it on some partitions, and returns how many rows its condition has found. */
-  long run(Predicate<PartName> meant, RowPlaces places) throws IOException {
+  long run(Predicate<PartName> meant) throws IOException {
     Optional<UpdatedRows> update = asUpdate(meant);
     List<Part> unchanged = writes.unchanged(meant);
     Set<PartName> names = unchanged.stream().map(Part::name).collect(Collectors.toSet());
     Optional<MatchedRows> patched =
         update.isPresent() ? patch(update.get(), unchanged, names) : Optional.empty();
     if (patched.isEmpty()) {
-      return rewrite(meant, update, places);
+      return rewrite(meant, update);
     }
     return patched.get().count()
-        + (writes.hasOwnParts()
-            ? rewrite(meant.and(name -> !names.contains(name)), update, places)
-            : 0);
+        + (writes.hasOwnParts() ? rewrite(meant.and(name -> !names.contains(name)), update) : 0);
   }
 
   /** Empty unless a patch could have the change, so that its rows can be told by their ids. */
@@ -126,16 +123,11 @@ final class RowChange {
     return rows.scan(parts).in(surroundings).where(condition).asWritten(true);
   }
 
-  private long rewrite(Predicate<PartName> meant, Optional<UpdatedRows> update, RowPlaces places)
-      throws IOException {
+  private long rewrite(Predicate<PartName> meant, Optional<UpdatedRows> update) throws IOException {
     boolean random = Effects.variesByEvaluation(Aliases.expand(writes.definition(), condition));
     boolean known = update.isPresent() && !random;
     MatchedRows matched = new MatchedRows();
     try (HeldTable now = writes.hold()) {
-      places.requireUnpatched(
-          now.storedParts().stream()
-              .filter(part -> part.name().patch() || meant.test(part.name()))
-              .toList());
       find(now, meant, known, matched);
     }
     update.ifPresent(

@@ -331,8 +331,7 @@ final class TableWrites {
   }
 
   /** Runs a DELETE or UPDATE, and returns how many rows its condition has found. */
-  long mutate(Alter.Command given, boolean deletes, RowPlaces places, StoredObjects objects)
-      throws IOException {
+  long mutate(Alter.Command given, boolean deletes, StoredObjects objects) throws IOException {
     storage.checkRows(schema.definition(), List.of(given));
     Alter.Command command =
         new MutationLookups(table, () -> objects)
@@ -345,7 +344,7 @@ final class TableWrites {
         TableMutations.partition(given).map(this::meant).orElse(any -> true);
     requireMutated(meant);
     RowChange change = new RowChange(this, command, deletes, files.surroundings().among(objects));
-    return change.run(meant, places);
+    return change.run(meant);
   }
 
   /** The parts of the snapshot that patches can name: those without a successor. */
@@ -401,8 +400,10 @@ final class TableWrites {
             return Optional.empty();
           }
           Part whole = asRead(part, surroundings);
+          // The command may read the part's name.
+          LoadedPart source = whole.equals(part) ? read(part) : files.open(whole, part.name());
           Part result =
-              files.mutate(whole, read(whole), List.of(command), matches, settings, surroundings);
+              files.mutate(whole, source, List.of(command), matches, settings, surroundings);
           files.discard(whole);
           return Optional.of(result);
         });

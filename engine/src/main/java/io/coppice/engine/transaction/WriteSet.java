@@ -417,7 +417,6 @@ public final class WriteSet {
                 writes.mutate(
                     session.pinned(command),
                     marksDeleted || command instanceof Alter.Delete,
-                    places,
                     objects.asOf(catalog, one -> objects.lookups().rows(one, before)));
           }
         }
