@@ -147,6 +147,7 @@ record MutationPlan(
     Planner planner = new Planner(column -> true, table, surroundings);
     planner.condition(update.where(), ErrorCode.ILLEGAL_TYPE_OF_COLUMN_FOR_FILTER);
     planner.assign(update.assignments());
+    planner.tryIndexes();
     return planner.plan();
   }
 
@@ -316,6 +317,22 @@ record MutationPlan(
           refresh(stale.get().expression().orElseThrow());
           steps.add(
               new RowStep.Assign(Optional.empty(), List.of(value(stale.get(), Optional.empty()))));
+        }
+      }
+    }
+
+    /** Computes the indexes of the new values. One that fails would stop the merges of its part. */
+    void tryIndexes() {
+      Set<String> changed = dependencies.indexesOver(written.keySet(), held);
+      for (CreateTable.Index index : table.indexes()) {
+        for (Expression element : index.expression().keyElements()) {
+          if (changed.contains(index.name()) && element.bare() instanceof FunctionCall) {
+            refresh(element);
+            ColumnDefinition result =
+                ColumnDefinition.of("of index " + index.name(), compiler.typeOf(element));
+            steps.add(
+                new RowStep.Assign(Optional.empty(), List.of(value(result, Optional.of(element)))));
+          }
         }
       }
     }

@@ -572,6 +572,7 @@ final class AlterBinder {
                 .flatMap(stored -> stored.activeParts().stream())
                 .filter(part -> !part.name().patch())
                 .flatMap(part -> part.loaded().stream())
+                .filter(part -> !part.patched(column)) // the table stores it first
                 .anyMatch(part -> part.rowCount() > 0 && !part.holds(column));
     if (lacking) {
       throw UnstoredColumns.takesNewDefault(table.name(), column);

@@ -31,7 +31,7 @@ public record DatabaseStatements(
         .detach(
             name,
             () ->
-                waiting.change(Tables.in(name), () -> registry.databases().detach(name, ifExists)));
+                waiting.detach(Tables.in(name), () -> registry.databases().detach(name, ifExists)));
   }
 
   public void drop(String name, boolean ifExists, Map<String, Literal> settings) {

@@ -156,7 +156,7 @@ public record TableStatements(
     if (registry.ranThroughLog(new Detach(false, name, ifExists, permanently, false), Map.of())) {
       return;
     }
-    waiting.change(
+    waiting.detach(
         Tables.inDefault(name)::equals, () -> registry.drops().detach(name, ifExists, permanently));
   }
 

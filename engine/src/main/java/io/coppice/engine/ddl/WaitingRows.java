@@ -11,6 +11,7 @@ import io.coppice.engine.distributed.DistributedStorage;
 import io.coppice.engine.replicated.ReplicatedStorage;
 import io.coppice.engine.resources.EngineResources;
 import io.coppice.engine.resources.RunningEntry;
+import io.coppice.engine.runtime.Cleanup;
 import io.coppice.engine.runtime.IoAction;
 import io.coppice.engine.table.ChangedRows;
 import io.coppice.engine.view.ManagedStorage;
@@ -103,6 +104,19 @@ public record WaitingRows(EngineResources resources, TableRegistry tables) {
 
   public void change(Predicate<TableName> concerned, Runnable statement) {
     changed(concerned, asStep(statement));
+  }
+
+  /** As {@link #change}. The tables are left as a clean stop leaves them. */
+  void detach(Predicate<TableName> detached, Runnable statement) {
+    change(
+        detached,
+        () -> {
+          tables.alreadyOpen().stream()
+              .filter(table -> detached.test(table.name()))
+              .toList()
+              .forEach(table -> Cleanup.run("settle " + table.name().text(), table::settle));
+          statement.run();
+        });
   }
 
   /**

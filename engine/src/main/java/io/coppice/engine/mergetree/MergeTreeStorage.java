@@ -1,5 +1,6 @@
 package io.coppice.engine.mergetree;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.check.Internal;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
@@ -364,6 +365,17 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
     places.checkBeforeWaiting();
     mutating.finishAffected(commands, places);
     AlterPreflight preflight = new AlterPreflight(table);
+    if (table.partSet().hasPatches()
+        && !places.areUsed()
+        && !(merges.stopped() && mutating.hasUnfinished())) {
+      try {
+        checkParts(preflight, planned, commands, rows, settings);
+      } catch (EngineException e) {
+        Heap.rethrowIfFull(e);
+        Cancellation.current().check();
+        writePatches(true); // they may replace the values, or store the column, that it is about
+      }
+    }
     preflight.checkAlter(planned, settings);
     TableDefinition after = table.definition(planned.create());
     PartFileRules.check(after, table.directory().nameRules());
@@ -396,6 +408,21 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
     }
   }
 
+  private void checkParts(
+      AlterPreflight preflight,
+      Alteration alteration,
+      List<Alter.Command> commands,
+      List<Alter.Command> rows,
+      Map<String, Literal> settings)
+      throws IOException {
+    preflight.checkAlter(alteration, settings);
+    if (TranslationBasis.isIn(settings)) {
+      new UnstoredColumns(
+              table, alteration.create(), Stream.concat(commands.stream(), rows.stream()).toList())
+          .check();
+    }
+  }
+
   private void followAlter(
       List<Mutation> stored, List<Alter.Command> rows, Map<String, Literal> settings)
       throws IOException {
@@ -419,12 +446,8 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
     mutating.refuseAffected(commands);
     new PendingDefaults(table.definition(), commands, table.definition(alteration.create()))
         .refuseOvertaking(mutating.unfinishedCommands());
-    preflight.checkAlter(alteration, settings); // inserts went on during the first check
-    if (TranslationBasis.isIn(settings)) {
-      new UnstoredColumns(
-              table, alteration.create(), Stream.concat(commands.stream(), rows.stream()).toList())
-          .check();
-    }
+    // Inserts went on during the first check.
+    checkParts(preflight, alteration, commands, rows, settings);
     if (QueryKeys.STANDARD_SQL.in(settings)) {
       localInserts.addedChecks().checkAlter(commands, mutating.hasUnfinished());
     }
@@ -697,6 +720,8 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
       if (patched || table.smallParts().isBusy()) {
         cleaner.cleanOutdated();
       }
+    } catch (EngineException e) {
+      throw new IOException(e.getMessage(), e); // it must not keep the table open
     } finally {
       table.end();
     }

@@ -199,6 +199,7 @@ public final class AlterPreflight {
       List<Part> patches = Patches.among(snapshot.parts());
       List<Part> parts =
           withRows(snapshot).stream()
+              .filter(part -> !isSpent(part, snapshot))
               .filter(part -> !patchNames(part, patches).equals(checked.get(part.name())))
               .toList();
       for (Part part : parts) {
@@ -231,6 +232,13 @@ public final class AlterPreflight {
         checked.put(part.name(), patchNames(part, patches));
       }
     }
+  }
+
+  /** Whether a part is a patch that only waits to be deleted. A replica may yet fetch its parts. */
+  private boolean isSpent(Part patch, PartSnapshot snapshot) {
+    return patch.name().patch()
+        && !Replication.of(table.create())
+        && snapshot.parts().stream().noneMatch(part -> Patches.isNeeded(patch, part));
   }
 
   /** Whether a column reads as before, or is new and has no default that must be tried. */

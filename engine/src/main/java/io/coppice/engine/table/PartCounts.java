@@ -14,7 +14,9 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.TreeMap;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /**
  * Delays or refuses an insert by the number of a table's parts. The settings are ClickHouse's:
@@ -58,6 +60,11 @@ public final class PartCounts {
     return given.isPresent() && given.getAsLong() > 0 ? given.getAsLong() : otherwise;
   }
 
+  /** Inserts add no patches, so slowing them down would not help. */
+  private static List<Part> withoutPatches(List<Part> parts) {
+    return parts.stream().filter(part -> !part.name().patch()).toList();
+  }
+
   /**
    * How long an insert has to wait.
    *
@@ -66,6 +73,9 @@ public final class PartCounts {
   public Duration delay() {
     List<Part> active = parts.active();
     long total = TableKeys.MAX_PARTS_IN_TOTAL.in(settings);
+    if (total > 0 && active.size() >= total) {
+      active = withoutPatches(active);
+    }
     if (total > 0 && active.size() >= total) {
       throw EngineException.of(
           ErrorCode.TOO_MANY_PARTS,
@@ -108,6 +118,17 @@ public final class PartCounts {
     long least =
         Math.min(toThrow == 0 ? Long.MAX_VALUE : toThrow, toDelay == 0 ? Long.MAX_VALUE : toDelay);
     List<Part> most = active.size() < least ? List.of() : parts.fullestPartition();
+    if (!most.isEmpty() && most.size() >= least && most.get(0).name().patch()) {
+      most =
+          withoutPatches(active).stream()
+              .collect(
+                  Collectors.groupingBy(
+                      part -> part.name().partition(), TreeMap::new, Collectors.toList()))
+              .values()
+              .stream()
+              .max(Comparator.comparingInt(List::size))
+              .orElse(List.of());
+    }
     boolean large = most.size() >= least && large(most);
     if (toThrow > 0 && most.size() >= toThrow && !large) {
       throw EngineException.of(
