@@ -182,11 +182,10 @@ final class WholePart implements PartMaker {
   private static TableDefinition definition(
       LoadedPart part, MutationPlan plan, TableDefinition table) throws IOException {
     List<CreateTable.Index> indexes = plan.builtIndexes(part, table);
-    // Indexes and TTL rules are evaluated over the columns that are written.
-    Set<String> needed =
-        new HashSet<>(
-            TableDependencies.of(table)
-                .named(indexes.stream().map(CreateTable.Index::expression).toList()));
+    // The key, indexes and TTL rules are evaluated over the columns that are written.
+    List<Expression> evaluated = new ArrayList<>(table.sortingKey());
+    indexes.forEach(index -> evaluated.add(index.expression()));
+    Set<String> needed = new HashSet<>(TableDependencies.of(table).named(evaluated));
     if (plan.ttl()) {
       needed.addAll(plan.ttlColumns(table));
     }
