@@ -5,22 +5,28 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.coppice.base.disk.LocalDisk;
 import io.coppice.base.object.ObjectDisk;
 import io.coppice.base.object.sim.SimObjectStore;
+import io.coppice.base.time.SimTime;
 import io.coppice.cli.admin.RemoteServer;
 import io.coppice.cli.server.LocalCluster;
 import io.coppice.coordination.Ensemble;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.engine.ReplicationConfig;
+import io.coppice.engine.background.BackgroundTask;
 import io.coppice.engine.storage.DiskConfig;
 import io.coppice.engine.storage.StorageConfig;
+import io.coppice.fixtures.peer.ChdbPeer;
 import io.coppice.fixtures.peer.MinioPeer;
 import io.coppice.keeper.Keeper;
+import io.coppice.query.Session;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -30,6 +36,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * The last recorded release opens what this code has written and closed. The test builds that
@@ -85,6 +93,88 @@ class DowngradeTest {
     assertThat(output(current("local", "--path", "data", "-q", again)))
         .as("after a second upgrade")
         .isEqualTo("22\t2\n");
+  }
+
+  /** The table {@code kept} closes with a patch, because it has an unfinished mutation. */
+  private static void writeSmallChanges(Engine engine, SimTime time) throws IOException {
+    Session session = new Session(engine);
+    for (String table : List.of("settled", "kept")) {
+      for (String sql :
+          List.of(
+              "CREATE TABLE %s (k Int32, v Int64) ORDER BY k SETTINGS min_bytes_for_wide_part = 0",
+              "INSERT INTO %s SELECT number, 0 FROM numbers(1000)",
+              "UPDATE %s SET v = 1 WHERE k = 1")) {
+        session.update(sql.formatted(table));
+      }
+      time.advance(Duration.ofMinutes(1));
+      try (BackgroundTask applying = engine.table(table).storage().nextWork().orElseThrow()) {
+        session.update("UPDATE %s SET v = 10 WHERE k = 2".formatted(table));
+        while (applying.advance()) {
+          time.advance(Duration.ofMillis(1));
+        }
+      }
+      for (String sql :
+          List.of(
+              "INSERT INTO %s VALUES (1000, 100)",
+              "BEGIN",
+              "UPDATE %s SET v = v + 1000 WHERE k IN (2, 1000)",
+              "INSERT INTO %s VALUES (1001, 0)",
+              "COMMIT",
+              "DELETE FROM %s WHERE k = 3")) {
+        session.update(sql.formatted(table));
+      }
+    }
+    session.update("ALTER TABLE kept DELETE WHERE v < 0 SETTINGS mutations_sync = 0");
+  }
+
+  private Engine openData(SimTime time) {
+    return Engine.open(
+        EngineConfig.at(directory.resolve("data")).withBackgroundThreads(0).withTime(time));
+  }
+
+  @ParameterizedTest
+  @Tag("peer")
+  @ValueSource(booleans = {false, true})
+  void theReleaseAndClickHouseReadSmallChangesAfterACleanStop(boolean byClickHouse)
+      throws Exception {
+    SimTime time = new SimTime(System.currentTimeMillis());
+    try (Engine engine = openData(time)) {
+      writeSmallChanges(engine, time);
+    }
+    List<String> statements = new ArrayList<>();
+    for (String table : List.of("settled", "kept")) {
+      String sums = "SELECT count(), sum(v) FROM " + table;
+      statements.addAll(List.of(sums, "OPTIMIZE TABLE " + table + " FINAL", sums));
+    }
+    StringBuilder answers = new StringBuilder();
+    if (byClickHouse) {
+      try (ChdbPeer peer = ChdbPeer.start(directory.resolve("data"))) {
+        for (String sql : statements) {
+          answers.append(peer.text(sql)).append(sql.startsWith("SELECT") ? "\n" : "");
+        }
+      }
+    } else {
+      answers.append(output(old("local", "--path", "data", "-q", String.join("; ", statements))));
+    }
+    assertThat(answers).hasToString("1001\t2111\n".repeat(4));
+  }
+
+  @Test
+  void theReleaseRefusesADirectoryWithARedoLog() throws Exception {
+    SimTime time = new SimTime(System.currentTimeMillis());
+    try (Engine engine = openData(time)) {
+      writeSmallChanges(engine, time);
+      // The copy is what a kill would leave.
+      output(new ProcessBuilder("cp", "-r", "data", "killed").directory(directory.toFile()));
+    }
+    Object[] sums = {"local", "--path", "killed", "-q", "SELECT count(), sum(v) FROM settled"};
+    Process refusing = old(sums).redirectErrorStream(true).start();
+    refusing.getOutputStream().close();
+    assertThat(new String(refusing.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
+        .contains("open_and_close_with_coppice_1.1_first");
+    assertThat(refusing.waitFor()).isNotZero();
+    assertThat(output(current(sums))).isEqualTo("1001\t2111\n");
+    assertThat(output(old(sums))).isEqualTo("1001\t2111\n");
   }
 
   @Test

@@ -52,6 +52,10 @@ class StatementFaultsTest {
   private static final String THREE =
       " SELECT number + 100, number % 3, number, 'n' FROM numbers(6)";
 
+  /** Beside these rows, a change of two is a patch. */
+  private static final String MANY =
+      "INSERT INTO t (k, p) SELECT number + 200, 1 FROM numbers(130); ";
+
   /** Statements of standard SQL. */
   private static final List<String> WITH_UNIQUE_KEY =
       List.of(
@@ -121,6 +125,12 @@ class StatementFaultsTest {
           "DELETE FROM patched WHERE k % 2 = 0 SETTINGS lightweight_delete_mode ="
               + " 'lightweight_update'",
           "UPDATE patched SET v = v + 1 WHERE k > 0",
+          MANY + "UPDATE t SET v = v + 1 WHERE k = 1",
+          MANY + "UPDATE t SET v = v + 1 WHERE k < 3",
+          MANY + "DELETE FROM t WHERE k < 3",
+          MANY + "DELETE FROM t WHERE k = 1; DETACH TABLE t PERMANENTLY",
+          MANY + "DELETE FROM t WHERE k = 1; ALTER TABLE t DELETE WHERE k = 2 AND _part != ''",
+          "BEGIN;\nUPDATE t SET v = v + 1 WHERE k < 3;\nUPDATE u SET v = v + 1 WHERE 1;\nCOMMIT",
           "ALTER TABLE t DELETE WHERE k % 2 = 1",
           "ALTER TABLE t UPDATE v = v + 1 WHERE 1",
           "SYSTEM STOP MERGES t; ALTER TABLE t UPDATE v = throwIf(k > 0) WHERE 1 SETTINGS"
