@@ -137,24 +137,15 @@ public record Execution(
     if (logged
         || snapshot.transaction().isPresent()
         || !(repeats || named instanceof CreateTable || named instanceof CreateTemporaryTable)) {
-      Statement bound = StandardStatements.bound(context, named, logged);
+      Statement bound = translated(named, logged);
       Execution based = in(StandardStatements.withBasis(context, bound));
       snapshot.release();
       return based.resolveAndRun(bound, true);
     }
     for (int attempt = 1; ; attempt++) {
+      snapshot.get(); // the translation reads its catalog
+      Statement bound = translated(named, false);
       CatalogVersion seen = snapshot.get().catalog();
-      Statement bound;
-      try {
-        bound = StandardStatements.bound(context, named, false);
-      } catch (EngineException e) {
-        // A replaced part of a busy table may be deleted before the translation holds it.
-        if (e.code() != ErrorCode.ABORTED || attempt == MAX_ATTEMPTS) {
-          throw e;
-        }
-        snapshot.release();
-        continue;
-      }
       Execution based = in(StandardStatements.withBasis(context, bound));
       List<TableName> views = ViewSources.affected(context, bound);
       if (context.login().isPresent()) {
@@ -177,6 +168,23 @@ public record Execution(
         snapshot.checking(any -> {});
         snapshot.release();
         context.read().cancellation().check();
+      }
+    }
+  }
+
+  /** A replaced part of a busy table may be deleted before a translation holds it. */
+  private Statement translated(Statement named, boolean logged) {
+    for (int attempt = 1; ; attempt++) {
+      try {
+        return StandardStatements.bound(context, named, logged);
+      } catch (EngineException e) {
+        if (e.code() != ErrorCode.ABORTED
+            || context.snapshot().transaction().isPresent()
+            || attempt == MAX_ATTEMPTS) {
+          throw e;
+        }
+        context.snapshot().release();
+        context.snapshot().get();
       }
     }
   }
