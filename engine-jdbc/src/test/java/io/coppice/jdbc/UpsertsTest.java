@@ -9,6 +9,9 @@ import io.coppice.engine.AppenderSettings;
 import io.coppice.engine.Engine;
 import io.coppice.engine.Event;
 import io.coppice.engine.Transaction;
+import io.coppice.engine.Transactions;
+import io.coppice.engine.table.StatementLock;
+import io.coppice.language.statement.TableName;
 import java.math.BigDecimal;
 import java.nio.file.Path;
 import java.sql.BatchUpdateException;
@@ -21,13 +24,18 @@ import java.sql.Statement;
 import java.sql.Timestamp;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -165,6 +173,21 @@ class UpsertsTest {
   }
 
   @Test
+  void theInsertedRowsCountForAQuota() throws SQLException {
+    run("CREATE USER u");
+    run("GRANT ALL ON t TO u");
+    run("CREATE QUOTA q FOR INTERVAL 50 year MAX written_bytes = 100 TO u");
+    try (Connection own = DriverManager.getConnection(url + "&user=u")) {
+      run(own, "INSERT OR IGNORE INTO t (k) SELECT number FROM numbers(1000)");
+      assertFails(
+          own,
+          "INSERT OR IGNORE INTO t (k) VALUES (-1)",
+          ErrorCode.QUOTA_EXCEEDED,
+          "written_bytes");
+    }
+  }
+
+  @Test
   void aViewGetsTheNewRowsAndAWarningTellsOfTheOthers() throws SQLException {
     run("CREATE MATERIALIZED VIEW copies ENGINE = MergeTree ORDER BY k AS SELECT k, v FROM t");
     try (Statement statement = connection.createStatement()) {
@@ -210,6 +233,65 @@ class UpsertsTest {
       threads.shutdown();
     }
     assertThat(rows("SELECT count(*), min(v), max(v) FROM t WHERE k >= 10")).isEqualTo("5 3 3");
+  }
+
+  @Test
+  void aLargeUpsertEndsBesideSmallOnesThatBringItsKeys() throws Exception {
+    int largeCount = 20_000;
+    AtomicBoolean ended = new AtomicBoolean();
+    CountDownLatch begun = new CountDownLatch(1);
+    Callable<Integer> counting =
+        () -> {
+          int count = 0;
+          try (Connection own = DriverManager.getConnection(url)) {
+            while (!ended.get()) {
+              count += run(own, "INSERT INTO t (k, v) VALUES (" + (10 + count) + ", 1)" + ADD);
+              begun.countDown();
+            }
+          } finally {
+            begun.countDown();
+          }
+          return count;
+        };
+    ExecutorService thread = Executors.newSingleThreadExecutor();
+    Future<Integer> small = thread.submit(counting);
+    try {
+      begun.await();
+      run("INSERT INTO t (k, v) SELECT number, 1 FROM numbers(10, " + largeCount + ")" + ADD);
+    } finally {
+      ended.set(true);
+      thread.shutdown();
+    }
+    int all = largeCount + small.get();
+    assertThat(rows("SELECT sum(v) FROM t WHERE k >= 10")).isEqualTo("" + all);
+  }
+
+  @Test
+  void aKeyThatTheSnapshotHasIsNoConflict() throws SQLException {
+    AppenderSettings settings = AppenderSettings.DEFAULT.withColumns("k");
+    try (Transaction transaction = engine().begin()) {
+      Appender upserting = transaction.appender("t", settings.withUpserts());
+      upserting.append(3);
+      upserting.flush();
+      transaction.appender("t", settings).append(1);
+      assertThatThrownBy(transaction::commit).hasMessageContaining("two rows");
+    }
+  }
+
+  @Test
+  void theAppendersOfATransactionShareKeys() throws SQLException {
+    AppenderSettings settings = AppenderSettings.DEFAULT.withColumns("k", "v").withUpserts();
+    try (Transaction transaction = engine().begin()) {
+      List<Appender> both =
+          List.of(transaction.appender("t", settings), transaction.appender("t", settings));
+      for (int k = 10; k < 20; k++) {
+        int key = k;
+        both.forEach(appender -> appender.append(key, 1));
+        both.parallelStream().forEach(Appender::flush);
+      }
+      transaction.commit();
+    }
+    assertThat(rows("SELECT count(*) FROM t WHERE k >= 10")).isEqualTo("10");
   }
 
   @ParameterizedTest
@@ -302,6 +384,55 @@ class UpsertsTest {
     assertThat(rows("SELECT CAST(at AS VARCHAR), d, s, toUnixTimestamp64Milli(z) FROM m"))
         .isEqualTo(
             "2020-06-01 10:00:00.25 3 1.5 1600000000000, 2020-12-01 10:00:00 2.52 1.255 1600000000005");
+  }
+
+  @Test
+  void theInstantsOfABatchKeepTheZoneOfTheSession() throws SQLException {
+    run("SET session_timezone = 'Asia/Tokyo'");
+    run("CREATE TABLE m (k INTEGER PRIMARY KEY, at TIME)");
+    together(
+        "INSERT OR REPLACE INTO m VALUES (?, ?)",
+        set(1, Instant.EPOCH),
+        set(2, Instant.ofEpochMilli(3_600_500)));
+    assertThat(rows("SELECT k FROM m WHERE at IN ('09:00:00', '10:00:00.5')")).isEqualTo("1, 2");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aBatchKeepsToNoLimitThatOnlyItsSumExceeds(boolean autoCommit) throws SQLException {
+    run("CREATE TABLE p (k INTEGER PRIMARY KEY, s VARCHAR) PARTITION BY k % 4");
+    run("SET max_partitions_per_insert_block = 3");
+    connection.setAutoCommit(autoCommit);
+    Object[][] keys = IntStream.range(0, 40).mapToObj(k -> set(k)).toArray(Object[][]::new);
+    assertThat(together("INSERT OR IGNORE INTO p (k) VALUES (?)", keys)).containsOnly(1);
+    run("SET max_memory_usage = 5000000");
+    try (PreparedStatement large =
+        prepared("UPDATE p SET s = repeat(CAST(k % 10 AS VARCHAR), 150000) WHERE k = ?", keys)) {
+      assertThat(large.executeBatch()).containsOnly(1);
+    }
+    run("SET max_memory_usage = 0");
+    assertThat(rows("SELECT count(s) FROM p")).isEqualTo("40");
+  }
+
+  @Test
+  void aBatchThatIsRepeatedForgetsTheCountsOfItsFirstAttempt() throws Exception {
+    Transactions transactions = engine().transactions();
+    try (PreparedStatement statement =
+            prepared("UPDATE t SET note = ? WHERE k = ?", set("x", 1), set("y", 2));
+        Connection other = DriverManager.getConnection(url)) {
+      FutureTask<int[]> batch = new FutureTask<>(statement::executeBatch);
+      Thread thread = new Thread(batch);
+      try (StatementLock.Held turn = transactions.takeTurn(TableName.of("default", "t"))) {
+        thread.start();
+        while (thread.isAlive()
+            && Arrays.stream(thread.getStackTrace())
+                .noneMatch(call -> call.getClassName().equals(StatementLock.class.getName()))) {
+          Thread.sleep(1);
+        }
+        run(other, "ALTER TABLE t RENAME COLUMN note TO remark");
+      }
+      assertThatThrownBy(batch::get).hasMessageContaining("note");
+    }
   }
 
   @Test

@@ -2,7 +2,6 @@ package io.coppice.query;
 
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
-import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Storage;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
@@ -68,13 +67,18 @@ final class JointBatch {
       return Optional.empty(); // the statement that has the mistake reports it
     }
     try (VectorSchemaRoot batch = rows.toBatch(session.engine().allocator())) {
-      ParameterRows source = new ParameterRows(batch);
+      return run(upsert.get(), new ParameterRows(batch));
+    }
+  }
+
+  private Optional<long[]> run(Upsert upsert, ParameterRows source) throws IOException {
+    try {
       session.input(ParameterRows.TABLE, InputTable.of(source));
-      session.execute(upsert.get()).close();
+      session.execute(upsert).close();
       return source.counts();
     } catch (EngineException e) {
       // Its own transaction is rolled back, so the sets before the one that fails can still run.
-      if (e.code().kind() == ErrorCode.Kind.USAGE && session.transaction().isEmpty()) {
+      if (source.mayRunSinglyAfter(e) && session.transaction().isEmpty()) {
         return Optional.empty();
       }
       throw e;

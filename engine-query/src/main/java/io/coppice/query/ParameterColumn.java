@@ -80,8 +80,8 @@ record ParameterColumn(DataType type, boolean widened) {
       common = PlainType.INT64;
     } else if (type.isDateOrDate32() && other.isDateOrDate32()) {
       common = PlainType.DATE32;
-    } else if (type.isInstant() && other.isInstant()) {
-      common = new DataType.DateTime64Type(scale, Optional.of("UTC"));
+    } else if (type.isInstant() && other.isInstant() && type.zone().equals(other.zone())) {
+      common = new DataType.DateTime64Type(scale, type.zone());
     } else if (type.isTimeOrTime64() && other.isTimeOrTime64()) {
       common = new DataType.Time64Type(scale);
     } else if (type instanceof DataType.DecimalType a

@@ -10,7 +10,6 @@ import io.coppice.engine.access.AccessState;
 import io.coppice.engine.replicated.ReplicatedStorage;
 import io.coppice.engine.snapshot.CatalogVersion;
 import io.coppice.engine.snapshot.EngineSnapshot;
-import io.coppice.engine.table.UniqueKey;
 import io.coppice.engine.transaction.InsertScope;
 import io.coppice.engine.transaction.PlainStaging;
 import io.coppice.engine.transaction.ReplicaStaging;
@@ -64,7 +63,6 @@ public final class Transaction implements AutoCloseable {
   private final List<String> definitions = new CopyOnWriteArrayList<>();
 
   private volatile boolean removes;
-  private volatile boolean upserts;
   private volatile Optional<AccessState> access;
 
   /** The SQL functions of that moment, which policies can call. */
@@ -81,6 +79,9 @@ public final class Transaction implements AutoCloseable {
 
   /** The first failure of a write, or null. Setting it needs no memory. */
   private final AtomicReference<Throwable> failure = new AtomicReference<>();
+
+  /** An appender holds it for an upsert, whose look at the keys must last until it has written. */
+  private final ReentrantLock upserting = new ReentrantLock();
 
   /** Held while the writes are used, and to change the next fields. */
   private final ReentrantLock lock = new ReentrantLock();
@@ -194,11 +195,14 @@ public final class Transaction implements AutoCloseable {
 
       @Override
       public void upsert(InsertSettings how, VectorSchemaRoot batch) throws IOException {
+        upserting.lock();
         try (Use use = use()) {
           AppendedUpserts.add(Transaction.this, checkedRoute(table), how, batch);
         } catch (IOException | RuntimeException | Error e) {
           fail(e);
           throw e;
+        } finally {
+          upserting.unlock();
         }
       }
     };
@@ -245,26 +249,16 @@ public final class Transaction implements AutoCloseable {
         commitUnlocked(last);
       }
     } catch (EngineException e) {
-      throw shown.apply(upserts ? asConflict(e) : e);
+      throw shown.apply(e);
     } finally {
       close();
     }
   }
 
-  /** Each insert has checked its keys against the snapshot, so an equal one has come later. */
-  private static EngineException asConflict(EngineException ofCommit) {
-    return ofCommit.code() == ErrorCode.VIOLATED_CONSTRAINT
-            && ofCommit.getMessage().contains(UniqueKey.DUPLICATE)
-        ? new EngineException(
-            ErrorCode.SERIALIZATION_ERROR,
-            "another writer has stored a key that is new to the transaction; run it again")
-        : ofCommit;
-  }
-
-  /** Says that it inserts a row because its snapshot lacks the key. */
+  /** Says that it inserts a row into a table because its snapshot lacks the key. */
   @Internal
-  public void noteUpsert() {
-    upserts = true;
+  public void noteUpsert(TableName table) {
+    write(all -> all.noteUpsert(table));
   }
 
   private void commitUnlocked(WriteSet last) {

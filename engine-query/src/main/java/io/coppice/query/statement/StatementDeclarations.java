@@ -170,9 +170,7 @@ public final class StatementDeclarations {
                         .update(update, run.countsChanges())),
         declare(Upsert.class, CHANGE, NONE)
             .needs(StatementRules::upsert)
-            .runs(
-                (run, upsert) ->
-                    StatementResult.written(new UpsertStatements(run.context()).run(upsert))),
+            .runs((run, upsert) -> new UpsertStatements(run.context()).run(upsert)),
         declare(TruncateTable.class, DDL, CLUSTER_OR_DATABASE)
             .needs(StatementRules::truncate)
             .does((context, truncate) -> new TableStatements(context).truncate(truncate)),

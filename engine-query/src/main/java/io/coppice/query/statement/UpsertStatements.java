@@ -2,6 +2,7 @@ package io.coppice.query.statement;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.InsertResult;
 import io.coppice.engine.InsertRoute;
 import io.coppice.engine.InsertSettings;
 import io.coppice.language.expression.Expression;
@@ -17,6 +18,7 @@ import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.statement.UpdateRows;
 import io.coppice.language.statement.Upsert;
+import io.coppice.parts.write.PartitionLimit;
 import io.coppice.query.InputTable;
 import io.coppice.query.access.StatementRules;
 import io.coppice.query.context.Context;
@@ -46,9 +48,18 @@ public final class UpsertStatements {
   private final Function<InsertRoute, InsertSettings> insertSettings;
   private boolean hasChanged;
   private long count;
+  private long insertedBytes;
 
   UpsertStatements(Context context) {
-    this(context, route -> Inserts.settings(context, route));
+    this(context, route -> settings(context, route));
+  }
+
+  /** Each statement of a batch has only one partition. */
+  private static InsertSettings settings(Context context, InsertRoute route) {
+    InsertSettings settings = Inserts.settings(context, route);
+    return ParameterRows.of(context).isPresent()
+        ? settings.withPartitions(PartitionLimit.NONE)
+        : settings;
   }
 
   private UpsertStatements(Context context, Function<InsertRoute, InsertSettings> insertSettings) {
@@ -72,29 +83,36 @@ public final class UpsertStatements {
     Context context =
         StandardStatements.context(
             plain.under(all).withInput(APPENDED, InputTable.ofArrow(batch)), upsert, false);
-    return new UpsertStatements(context, any -> settings).run(upsert);
+    return new UpsertStatements(context, any -> settings).run(upsert).writtenRows();
   }
 
-  /** Returns how many rows it has inserted, updated or deleted. */
-  long run(Upsert upsert) throws IOException {
+  /** The result counts the rows that it has inserted, updated or deleted. */
+  StatementResult run(Upsert upsert) throws IOException {
     requireSupported(upsert);
     Optional<ParameterRows> batch = ParameterRows.of(context);
     if (batch.isEmpty()) {
       runOnce(checked(UpsertBinder.bind(context, upsert)), set -> {});
-      return count;
+    } else {
+      runBatch(upsert, batch.get());
     }
+    return insertedBytes == 0
+        ? StatementResult.written(count)
+        : StatementResult.of(new InsertResult(count, List.of(), insertedBytes, 0, 0));
+  }
+
+  private void runBatch(Upsert upsert, ParameterRows batch) throws IOException {
+    batch.forgetCounts();
     try {
       UpsertPlan plan = checked(UpsertBinder.bind(context, upsert));
       if (plan.batch().isPresent()) {
-        batch.get().inRounds(context, plan.batch().get(), counting -> runOnce(plan, counting));
+        batch.inRounds(context, plan.batch().get(), counting -> runOnce(plan, counting));
       }
     } catch (EngineException e) {
       // The sets then run one by one. That gives their results, or tells which one fails.
-      if (hasChanged || e.code().kind() != ErrorCode.Kind.USAGE) {
+      if (hasChanged || !batch.mayRunSinglyAfter(e)) {
         throw e;
       }
     }
-    return count;
   }
 
   private void requireSupported(Upsert upsert) {
@@ -171,6 +189,7 @@ public final class UpsertStatements {
       run.read(counting);
       hasChanged = true;
       count += run.apply();
+      insertedBytes += run.insertedBytes();
     }
   }
 }

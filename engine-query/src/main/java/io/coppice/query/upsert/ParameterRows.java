@@ -1,6 +1,8 @@
 package io.coppice.query.upsert;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.runtime.BatchCopy;
 import io.coppice.expression.keys.LookupKeys;
 import io.coppice.expression.vector.BatchMemory;
@@ -64,6 +66,17 @@ public final class ParameterRows implements ProgramTable {
     return counts;
   }
 
+  /** Begins an attempt. The changes of an earlier one were rolled back. */
+  public void forgetCounts() {
+    counts = Optional.empty();
+  }
+
+  /** Whether an error may be that of one set, or may come only from running them all at once. */
+  public boolean mayRunSinglyAfter(EngineException error) {
+    return error.code().kind() == ErrorCode.Kind.USAGE
+        || (error.code() == ErrorCode.MEMORY_LIMIT_EXCEEDED && counts.isEmpty());
+  }
+
   @Override
   public List<OutputColumn> columns() {
     return columns;
@@ -86,7 +99,6 @@ public final class ParameterRows implements ProgramTable {
 
   /** Runs all rounds. The n-th has the n-th set of each key. */
   public void inRounds(Context context, UpsertPlan.Batch batch, Round work) throws IOException {
-    counts = Optional.empty();
     long[] changed = Heap.longs(all.getRowCount());
     for (int[] sets : rounds(keyNumbers(context, batch.keys()))) {
       try (VectorSchemaRoot some = BatchCopy.of(all, sets, context.allocator())) {

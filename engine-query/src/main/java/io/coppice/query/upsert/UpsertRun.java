@@ -64,6 +64,7 @@ public final class UpsertRun implements Closeable {
   private final Map<Integer, StorageInsert> inserts = new TreeMap<>();
 
   private long count;
+  private long insertedBytes;
 
   public UpsertRun(
       Context context, UpsertPlan plan, Function<InsertRoute, InsertSettings> insertSettings) {
@@ -218,10 +219,15 @@ public final class UpsertRun implements Closeable {
           transaction.change(new UpdateRows(plan.table(), update.get(), settings)));
     }
     for (StorageInsert insert : inserts.values()) {
-      transaction.noteUpsert();
-      insert.finish();
+      transaction.noteUpsert(plan.table());
+      insertedBytes += insert.finish().sizeBytes();
     }
     return count;
+  }
+
+  /** The size of the rows that {@link #apply} has inserted. */
+  public long insertedBytes() {
+    return insertedBytes;
   }
 
   private Alter.Update update() {

@@ -48,6 +48,7 @@ public final class PlainCommit implements AutoCloseable {
   /** The publication can read it on another thread. */
   private volatile List<PartName> hidden = List.of();
 
+  private boolean ofUpsert;
   private boolean locked;
   private boolean placed;
   private boolean decided;
@@ -98,6 +99,15 @@ public final class PlainCommit implements AutoCloseable {
     return this;
   }
 
+  /**
+   * Makes a key that the table has a conflict. The transaction has checked its keys against its
+   * snapshot, so an equal one has come later, and an upsert would find it the next time.
+   */
+  public PlainCommit ofUpsert() {
+    ofUpsert = true;
+    return this;
+  }
+
   TableState table() {
     return table;
   }
@@ -141,7 +151,15 @@ public final class PlainCommit implements AutoCloseable {
   void reserveKeys(
       Map<PartName, String> added, Map<PartName, String> others, Set<PartName> replaced)
       throws IOException {
-    reservation = Optional.of(keys.reserve(added, others, replaced, false));
+    try {
+      reservation = Optional.of(keys.reserve(added, others, replaced, false));
+    } catch (EngineException e) {
+      throw ofUpsert && e.code() == ErrorCode.VIOLATED_CONSTRAINT
+          ? new EngineException(
+              ErrorCode.SERIALIZATION_ERROR,
+              "another writer has stored a key that is new to the transaction; run it again")
+          : e;
+    }
   }
 
   /** Gives the parts their names in the table, once, and returns those. */

@@ -21,6 +21,7 @@ import io.coppice.engine.snapshot.SnapshotSource;
 import io.coppice.engine.table.HeldTable;
 import io.coppice.engine.table.RowPlaces;
 import io.coppice.engine.table.StatementLock;
+import io.coppice.engine.table.UniqueKey;
 import io.coppice.engine.version.VersionStore;
 import io.coppice.engine.view.ManagedStorage;
 import io.coppice.engine.view.MemoryStorage;
@@ -43,6 +44,7 @@ import io.coppice.parts.expression.LookupRows;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -79,6 +81,9 @@ public final class WriteSet {
   final ReplicatedWrites replicas;
 
   final Repeats repeats = new Repeats();
+
+  /** The tables into which it inserts rows because its snapshot lacks their keys. */
+  private final Set<TableWrites> upserted = new HashSet<>();
 
   /** The routes that inserts have taken. */
   private final Map<TableName, InsertRoute> routes = new HashMap<>();
@@ -432,6 +437,11 @@ public final class WriteSet {
     return found;
   }
 
+  /** Says that an upsert inserts rows into a table. Returns whether it is the first. */
+  public boolean noteUpsert(TableName table) {
+    return upserted.add(writes(changeable(table)));
+  }
+
   /** Whether the commit waits for ZooKeeper. */
   public boolean isReplicated() {
     return !replicas.isEmpty();
@@ -450,14 +460,16 @@ public final class WriteSet {
     try {
       // All turns come first, because their holders wait for the parts that a commit reserves.
       for (TableWrites writes : tables.values()) {
-        if (writes.changesSnapshot()) {
+        if (writes.changesSnapshot()
+            || (upserted.contains(writes) && UniqueKey.holds(writes.table.create()))) {
           turns.add(writes.storage.pauseUpdates());
         }
       }
       for (TableWrites writes : tables.values()) {
         TableCommit commit = new TableCommit(writes);
         commits.add(commit);
-        prepared.add(commit.prepare());
+        PlainCommit planned = commit.prepare();
+        prepared.add(upserted.isEmpty() ? planned : planned.ofUpsert());
       }
       routes.values().forEach(context.ddl().gate()::noteCommit);
       context
