@@ -22,6 +22,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -191,6 +192,33 @@ class DeferredTablesTest {
     sql("DROP TABLE broken SYNC");
     assertThat(engine.unserved()).isEmpty();
     assertThat(files.exists(broken)).isFalse();
+  }
+
+  @Test
+  @Tag("extended")
+  void aTableIsOpenedAgainAfterAnErrorOfTheDisk() throws IOException {
+    String directory = create("t");
+    reopen();
+    AtomicInteger failures = new AtomicInteger(2);
+    counting.beforeEach(
+        operation -> {
+          if (operation.equals("list " + directory) && failures.getAndDecrement() > 0) {
+            counting.failAt(counting.operationCount());
+          }
+        });
+    assertThatThrownBy(() -> sql("SELECT * FROM t")).hasMessageContaining("injected failure");
+
+    assertTimeoutPreemptively(
+        Duration.ofSeconds(30),
+        () -> {
+          while (!engine.unserved().isEmpty()) {
+            time.advance(Duration.ofSeconds(1));
+            Thread.sleep(10);
+          }
+        });
+
+    sql("INSERT INTO t VALUES (3, 30)");
+    assertThat(sql("SELECT sum(v) FROM t")).isEqualTo("60");
   }
 
   @Test

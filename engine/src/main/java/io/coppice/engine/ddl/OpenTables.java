@@ -3,6 +3,7 @@ package io.coppice.engine.ddl;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.error.IoFailures;
 import io.coppice.base.time.Backoff;
 import io.coppice.engine.Engine;
 import io.coppice.engine.catalog.Catalog;
@@ -65,13 +66,16 @@ public final class OpenTables {
   /** The names whose entries or tables may differ from what was last published. */
   private final Set<TableName> changed = new TreeSet<>(NameIndex.ORDER);
 
-  /** The broken tables whose object store has failed. Read without the lock. */
+  /** The broken tables that are tried again. Read without the lock. */
   private final Map<UUID, Waiting> waiting = new ConcurrentHashMap<>();
 
   /** The detached tables that are still in use. Changed without the lock. */
   private final Set<ManagedStorage> stillRead = ConcurrentHashMap.newKeySet();
 
-  private record Waiting(int failures, long dueNanos) {}
+  /**
+   * @param forStore whether its object store has failed, and not the disk at its first use
+   */
+  private record Waiting(int failures, long dueNanos, boolean forStore) {}
 
   /** The tables and views that are being filled and have no name yet. */
   private final List<ManagedStorage> staged = new ArrayList<>();
@@ -129,6 +133,9 @@ public final class OpenTables {
     if (table != null) {
       table.open().ifPresent(first -> tables.put(name, first.storage()));
       table.failure().ifPresent(reason -> broken.put(name, reason));
+      if (table.hasFailedOnDisk()) {
+        waiting.put(table.entry().uuid(), new Waiting(1, nowNanos(), false));
+      }
       deferred.remove(name);
       changed.add(name);
     }
@@ -172,7 +179,7 @@ public final class OpenTables {
 
   /** Whether a table is closed only because its object store is away. */
   boolean waits(UUID table) {
-    return waiting.containsKey(table);
+    return Optional.ofNullable(waiting.get(table)).filter(Waiting::forStore).isPresent();
   }
 
   /** The tables without names: new ones, and the replicas of dropped ones. */
@@ -273,12 +280,14 @@ public final class OpenTables {
 
   private void failed(TableEntry entry, Exception e, int failures) {
     String reason = String.valueOf(e.getMessage());
+    long dueNanos = nowNanos() + REOPENING.after(failures).toNanos();
     if (e instanceof EngineException error
         && error.code() == ErrorCode.S3_ERROR
         && !context.resources().config().readOnly()) {
       reason += "; it is opened when the store answers";
-      waiting.put(
-          entry.uuid(), new Waiting(failures, nowNanos() + REOPENING.after(failures).toNanos()));
+      waiting.put(entry.uuid(), new Waiting(failures, dueNanos, true));
+    } else if (failures > 1 && IoFailures.cause(e).isPresent()) {
+      waiting.put(entry.uuid(), new Waiting(failures, dueNanos, false));
     }
     if (broken.put(entry.name(), reason) == null) {
       logBroken(entry, reason, e);
@@ -297,7 +306,7 @@ public final class OpenTables {
     return context.resources().config().time().monotonicNanos();
   }
 
-  /** Opens the tables whose object stores are back. The caller does not hold the lock. */
+  /** Opens the tables whose stores or disks are back. The caller does not hold the lock. */
   void openWaiting() {
     waiting.forEach(
         (uuid, wait) -> {

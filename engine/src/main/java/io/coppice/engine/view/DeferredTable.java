@@ -3,6 +3,7 @@ package io.coppice.engine.view;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.error.IoFailures;
 import io.coppice.engine.background.BackgroundTask;
 import io.coppice.engine.background.WorkSource;
 import io.coppice.engine.catalog.CatalogLock;
@@ -27,6 +28,8 @@ public final class DeferredTable implements WorkSource {
 
   /** Null unless it is broken. */
   private volatile String reason;
+
+  private volatile boolean failedOnDisk;
 
   @GuardedBy("this")
   private boolean closed;
@@ -73,6 +76,11 @@ public final class DeferredTable implements WorkSource {
     return open().isPresent() ? Optional.empty() : Optional.of(reason);
   }
 
+  /** Whether it is broken by an I/O error, which may pass. */
+  public boolean hasFailedOnDisk() {
+    return failedOnDisk;
+  }
+
   private synchronized void tryToOpen() {
     if (!isUntried()) {
       return;
@@ -87,6 +95,7 @@ public final class DeferredTable implements WorkSource {
       if (e instanceof EngineException error && error.code() == ErrorCode.MEMORY_LIMIT_EXCEEDED) {
         throw error;
       }
+      failedOnDisk = IoFailures.cause(e).isPresent();
       reason = String.valueOf(e.getMessage());
     }
   }
