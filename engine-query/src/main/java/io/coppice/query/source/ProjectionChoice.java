@@ -207,7 +207,10 @@ final class ProjectionChoice {
                     candidate.wish(), scan, held.parts(), rows.keySet(), context.allocator())
                 .explain(context.allocator());
         long cost = reports.stream().mapToLong(ScanReport::rowsChosen).sum();
-        boolean there = reports.size() == 1 || reports.get(0).parts() > 0;
+        boolean there =
+            reports.size() == 1
+                || reports.get(0).parts() > 0
+                || (settings.insists() && isPatched(candidate.wish().projection(), held.parts()));
         if (there
             && cost < least
             && (ChangeKeys.COPPICE_ALLOW_VALUE_LOSS.in(context.settings())
@@ -226,6 +229,16 @@ final class ProjectionChoice {
     } finally {
       Closing.all(held.lease());
     }
+  }
+
+  /** The engine chooses to write a patch, so a copy that one has outdated must fail no query. */
+  private boolean isPatched(Projection projection, List<LoadedPart> parts) {
+    long granularity = projection.table().settings().indexGranularity();
+    return parts.stream()
+        .filter(part -> !part.patches().isEmpty())
+        .anyMatch(
+            part ->
+                part.projection(projection.name(), granularity, context.allocator()).isPresent());
   }
 
   /** The rows that would be read without a projection, by the name of their part. */

@@ -74,6 +74,8 @@ class SmallChangesTest {
         "ALTER TABLE t MODIFY SETTING parts_to_throw_insert = 2; DELETE FROM t WHERE k = 5; DELETE FROM t WHERE k = 6 | INSERT INTO t (k) VALUES (-1)",
         "ALTER TABLE t MODIFY SETTING max_parts_in_total = 2; DELETE FROM t WHERE k = 5 | INSERT INTO t (k) VALUES (-1)",
         "UPDATE t SET v = 0 WHERE k = 5 | ALTER TABLE t DELETE WHERE (_part, _part_offset) IN (SELECT _part, _part_offset FROM t WHERE v = 0)",
+        "ALTER TABLE t ADD PROJECTION p (SELECT k, v ORDER BY v); ALTER TABLE t MATERIALIZE PROJECTION p; UPDATE t SET v = 0 WHERE k = 5 | INSERT INTO t (k) SELECT k FROM t WHERE v = 0 SETTINGS force_optimize_projection = 1",
+        "ALTER TABLE t MODIFY SETTING lightweight_mutation_projection_mode = 'rebuild'; ALTER TABLE t ADD PROJECTION p (SELECT sum(v)); ALTER TABLE t MATERIALIZE PROJECTION p; DELETE FROM t WHERE k = 5 | INSERT INTO t (v) SELECT sum(v) FROM t SETTINGS force_optimize_projection_name = 'p'",
         "UPDATE t SET v = 0 WHERE k = 5 | DELETE FROM t WHERE _part = '$part' AND v = 0",
         "UPDATE t SET v = 0 WHERE k = 5 | ALTER TABLE t MODIFY COLUMN s Int8, DELETE WHERE _part = '$part' AND v = 0",
         "UPDATE t SET v = 0 WHERE k = 5 | BEGIN; UPDATE t SET v = v + 1 WHERE _part = '$part'; COMMIT",
