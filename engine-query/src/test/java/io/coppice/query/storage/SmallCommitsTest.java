@@ -402,6 +402,43 @@ class SmallCommitsTest {
     }
   }
 
+  /** Only a new log ends the doubt, and the reserve has no room for a large one. */
+  @ParameterizedTest
+  @Tag("extended")
+  @ValueSource(
+      strings = {"DROP TABLE t SYNC", "TRUNCATE TABLE t", "ALTER TABLE t DROP PARTITION tuple()"})
+  void statementsFreeADiskThatASyncOfTheLogHasFoundFull(String statement) throws IOException {
+    for (boolean largeLog : List.of(false, true)) {
+      restartOn(new SimDisk(1));
+      create("a");
+      fillTheDisk();
+      files.withCapacity(64 << 20);
+      if (!largeLog) {
+        time.advance(Duration.ofSeconds(5));
+        engine.table("a").storage().state().resources().redo().checkpoint();
+      }
+      AtomicBoolean first = new AtomicBoolean(true);
+      disk.beforeEach(
+          operation -> {
+            if (operation.startsWith("sync coppice_redo") && first.getAndSet(false)) {
+              files.fill();
+              disk.failAt(disk.operationCount());
+            }
+          });
+      assertThatThrownBy(() -> sql("INSERT INTO a VALUES (1, 1)")).hasMessageContaining("undoing");
+      if (largeLog) {
+        assertThatThrownBy(() -> sql(statement)).hasMessageContaining("space");
+        engine.close();
+        SimDisk found = files.reopen();
+        found.fill();
+        restartOn(found);
+      }
+      sql(statement);
+      assertThat(files.freeBytes()).isGreaterThan(1 << 20);
+      sql("INSERT INTO a VALUES (2, 1)");
+    }
+  }
+
   @Test
   @Tag("extended")
   void replacedPartsAreDeletedFromAFullDisk() throws IOException {

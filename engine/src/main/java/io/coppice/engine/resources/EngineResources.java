@@ -178,7 +178,7 @@ public final class EngineResources {
       }
       throw e;
     }
-    space = new DiskSpace(disk, config);
+    space = new DiskSpace(stored, config); // a redo log in doubt would refuse a new reserve
     viewCommits = new ViewCommitGate(config.time());
     BufferPool.Pooled pooled = BufferPool.allocator(config.memoryBytes());
     memory = pooled.allocator();
