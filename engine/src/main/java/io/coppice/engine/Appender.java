@@ -11,7 +11,6 @@ import io.coppice.engine.producer.ProducerInsert;
 import io.coppice.engine.producer.ProducerTree;
 import io.coppice.engine.resources.EngineResources;
 import io.coppice.engine.view.ManagedStorage;
-import io.coppice.engine.view.Tables;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.parts.row.RecordShape;
 import io.coppice.parts.row.RowBuffer;
@@ -338,13 +337,15 @@ public final class Appender implements AutoCloseable {
     return settings.upserts();
   }
 
-  /** As {@link #flush}, before a statement changes a table. Only the owner learns of a failure. */
+  /**
+   * As {@link #flush}, before a statement changes a table. Only the owner learns of a failure.
+   *
+   * @param hasTurn whether the statement has the turn of any table
+   */
   @Internal
-  public void flushForStatement() {
-    if (upserts()
-        && Tables.holder(table()) instanceof AbstractMergeTreeStorage parts
-        && parts.isPausedByThisThread()) {
-      return; // its commit waits for this statement, whose first attempt has flushed it
+  public void flushForStatement(BooleanSupplier hasTurn) {
+    if (upserts() && hasTurn.getAsBoolean()) {
+      return; // its commit may wait for this statement, whose first attempt has flushed it
     }
     lock.lock();
     try {

@@ -14,6 +14,7 @@ import io.coppice.engine.AppenderSettings;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.engine.background.BackgroundTask;
+import io.coppice.engine.table.StatementLock;
 import io.coppice.query.Session;
 import io.coppice.query.fixture.Texts;
 import java.io.IOException;
@@ -192,6 +193,33 @@ class SmallChangesTest {
     }
     int last = shortOnes.get();
     assertThat(sql("SELECT sum(a), sum(b) FROM t")).isEqualTo(last + "\t500000");
+  }
+
+  /**
+   * A backup or a commit can have the turn of the view's source, and wait for that of its target.
+   */
+  @Test
+  @Timeout(20)
+  void aStatementWithATurnWaitsForNoAppenderOfAnotherTable() throws Exception {
+    sql(CREATE + "; SET standard_sql = 1; CREATE TABLE source (k INT PRIMARY KEY)");
+    sql("SET standard_sql = 0; CREATE MATERIALIZED VIEW feeding TO t AS SELECT k FROM source");
+    sql("SET standard_sql = 1");
+    try (Appender appender =
+            engine.table("source").appender(AppenderSettings.DEFAULT.withUpserts());
+        StatementLock.Held turn = engine.transactions().takeTurn(engine.table("source").name())) {
+      appender.append(-1);
+      FutureTask<String> repeated =
+          new FutureTask<>(
+              () -> {
+                try (StatementLock.Held own =
+                    engine.transactions().takeTurn(engine.table("t").name())) {
+                  return sql("UPDATE t SET v = 0 WHERE k = 5");
+                }
+              });
+      new Thread(repeated).start();
+      repeated.get();
+    }
+    assertThat(sql("SELECT count(*) FROM t WHERE v = 0")).isEqualTo("3");
   }
 
   /** Returns the last value that it has given to the row. */

@@ -8,6 +8,7 @@ import io.coppice.engine.Storage;
 import io.coppice.engine.alter.ViewRules;
 import io.coppice.engine.catalog.CatalogLock;
 import io.coppice.engine.distributed.DistributedStorage;
+import io.coppice.engine.mergetree.AbstractMergeTreeStorage;
 import io.coppice.engine.replicated.ReplicatedStorage;
 import io.coppice.engine.resources.EngineResources;
 import io.coppice.engine.resources.RunningEntry;
@@ -55,10 +56,16 @@ public record WaitingRows(EngineResources resources, TableRegistry tables) {
       InsertRoute route = tables.route(appender.table());
       // An appender behind the gate may be waiting for this very statement.
       if (routes.test(route) && !tables.ddl().gate().holdsBack(route)) {
-        appender.flushForStatement();
+        appender.flushForStatement(this::hasTurn);
       }
     }
     resources.asyncInserts().flushRoutes(routes);
+  }
+
+  private boolean hasTurn() {
+    return tables.alreadyOpen().stream()
+        .anyMatch(
+            one -> one instanceof AbstractMergeTreeStorage parts && parts.isPausedByThisThread());
   }
 
   /**
