@@ -3,6 +3,7 @@ package io.coppice.base.disk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import java.io.IOException;
+import java.nio.file.NoSuchFileException;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -16,9 +17,29 @@ import java.util.function.Predicate;
  */
 public final class ReadOnlyDisk implements Disk {
   private final Disk disk;
+  private final boolean besideWriter;
 
   public ReadOnlyDisk(Disk disk) {
+    this(disk, false);
+  }
+
+  private ReadOnlyDisk(Disk disk, boolean besideWriter) {
     this.disk = disk;
+    this.besideWriter = besideWriter;
+  }
+
+  /** The disk of a read-only engine. The error for a missing file names the likely cause. */
+  public static ReadOnlyDisk besideWriter(Disk disk) {
+    return new ReadOnlyDisk(disk, true);
+  }
+
+  private NoSuchFileException explained(NoSuchFileException missing) {
+    return besideWriter
+        ? new NoSuchFileException(
+            missing.getFile(),
+            null,
+            "there is no such file; if a writer has replaced its part, open the directory again. The table setting old_parts_lifetime keeps replaced parts for readers")
+        : missing;
   }
 
   private EngineException refused(String what, String path) {
@@ -36,17 +57,29 @@ public final class ReadOnlyDisk implements Disk {
 
   @Override
   public ReadableFile open(String path) throws IOException {
-    return disk.open(path);
+    try {
+      return disk.open(path);
+    } catch (NoSuchFileException e) {
+      throw explained(e);
+    }
   }
 
   @Override
   public byte[] readAll(String path, int limitBytes) throws IOException {
-    return disk.readAll(path, limitBytes);
+    try {
+      return disk.readAll(path, limitBytes);
+    } catch (NoSuchFileException e) {
+      throw explained(e);
+    }
   }
 
   @Override
   public byte[] readListed(String path, int sizeBytes) throws IOException {
-    return disk.readListed(path, sizeBytes);
+    try {
+      return disk.readListed(path, sizeBytes);
+    } catch (NoSuchFileException e) {
+      throw explained(e);
+    }
   }
 
   @Override
@@ -151,7 +184,7 @@ public final class ReadOnlyDisk implements Disk {
 
   @Override
   public Disk within(String directory) {
-    return new ReadOnlyDisk(disk.within(directory));
+    return new ReadOnlyDisk(disk.within(directory), besideWriter);
   }
 
   @Override

@@ -1351,7 +1351,7 @@ public final class PartSet {
         prepared.forEach(part -> outdate(part, false));
         throw e;
       }
-      gone.forEach(this::takeOut);
+      gone.forEach(part -> takeOut(part, false));
       change++;
       for (Part part : prepared) {
         PartName name = part.name();
@@ -1422,7 +1422,7 @@ public final class PartSet {
     lock.lock();
     try {
       part = requireActive(name);
-      takeOut(part);
+      takeOut(part, false);
       publish();
     } finally {
       lock.unlock();
@@ -1431,9 +1431,22 @@ public final class PartSet {
     return part;
   }
 
+  /** As {@link #remove}, but the files stay for the lifetime of old parts. */
+  @Internal
+  public void removeAfterLifetime(PartName name) {
+    lock.lock();
+    try {
+      takeOut(requireActive(name), true);
+      coverMayBeLost.add(name.partition());
+      publish();
+    } finally {
+      lock.unlock();
+    }
+  }
+
   @GuardedBy("lock")
-  private void takeOut(Part part) {
-    outdate(part, false);
+  private void takeOut(Part part, boolean waitsForLifetime) {
+    outdate(part, waitsForLifetime);
     boolean hasRows = !part.name().patch() && part.loaded().orElseThrow().rowCount() > 0;
     removals = removals.append(Removal.of(hasRows ? Kind.ROWS : Kind.NO_ROWS, part.name()));
     if (hasRows) {
@@ -1491,7 +1504,7 @@ public final class PartSet {
       lock.lock();
       try {
         if (removing && held.state() == PartState.ACTIVE) {
-          takeOut(held);
+          takeOut(held, false);
           publish();
         }
       } finally {

@@ -290,6 +290,26 @@ class SmallCommitsTest {
   }
 
   @Test
+  void aLargePatchStaysForALifetimeThatIsSet() throws IOException {
+    sql("CREATE TABLE a (k Int32, s String) ORDER BY k SETTINGS old_parts_lifetime = 60");
+    sql("INSERT INTO a SELECT number, '' FROM numbers(100)");
+    sql(STANDARD + "UPDATE a SET s = randomString(600000) WHERE k < 2");
+    String query = "SELECT sum(length(s)) FROM a";
+    try (Engine early = open(EngineConfig.on(files).withReadOnly(true));
+        Engine late = open(EngineConfig.on(files).withReadOnly(true))) {
+      sql("OPTIMIZE TABLE a FINAL; ALTER TABLE a DROP COLUMN s");
+      time.advance(Duration.ofSeconds(5));
+      engine.table("a").storage().clean();
+      assertThat(sql(early, query)).isEqualTo("1200000");
+
+      time.advance(Duration.ofMinutes(1));
+      engine.table("a").storage().clean();
+      assertThat(files.list(store("a"))).noneMatch(one -> one.name().startsWith("patch"));
+      assertThatThrownBy(() -> sql(late, query)).hasMessageContaining("open the directory again");
+    }
+  }
+
+  @Test
   void aDetachedTableHasAllItsFiles() throws IOException {
     create("a");
     makeBusy("a");

@@ -33,7 +33,7 @@ public final class StorageDisk {
     this.name = name;
     this.base = base;
     this.configured = configured.underlying();
-    this.root = readOnly ? new ReadOnlyDisk(configured) : configured;
+    this.root = readOnly ? ReadOnlyDisk.besideWriter(configured) : configured;
     this.keepFreeBytes = keepFreeBytes;
     this.cachePath = cachePath;
   }

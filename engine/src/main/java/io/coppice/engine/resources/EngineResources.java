@@ -163,7 +163,7 @@ public final class EngineResources {
         directoryLock.isPresent() ? LocalDisk.fenced(config.disk(), fence) : config.disk();
     redo = new Redo(stored, fence, config.time());
     Disk data = new RedoDisk(redo, stored);
-    disk = config.readOnly() ? new ReadOnlyDisk(data) : data;
+    disk = config.readOnly() ? ReadOnlyDisk.besideWriter(data) : data;
     try {
       if (!config.readOnly()) {
         redo.start();

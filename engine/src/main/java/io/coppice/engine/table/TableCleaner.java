@@ -1,5 +1,6 @@
 package io.coppice.engine.table;
 
+import io.coppice.engine.Replication;
 import io.coppice.engine.background.PartReservations;
 import io.coppice.engine.runtime.Cleanup;
 import io.coppice.engine.store.Patches;
@@ -121,7 +122,7 @@ public final class TableCleaner {
         table.durable()
             ? !settings.containsKey(MergeKeys.MIN_ROWS_TO_FSYNC_AFTER_MERGE.name())
             : !table.definition().settings().fsyncAfterInsert();
-    if (!replacementsDurable || settings.containsKey(TableKeys.OLD_PARTS_LIFETIME.name())) {
+    if (!replacementsDurable || hasOwnLifetime()) {
       return;
     }
     long[] room = {Math.max(MIN_KEPT_BYTES, parts.totals().sizeBytes() / 2)};
@@ -133,6 +134,11 @@ public final class TableCleaner {
           room[0] -= DIRECTORY_BYTES + part.loaded().map(LoadedPart::sizeBytes).orElse(0L);
           return room[0] < 0 && table.durable();
         });
+  }
+
+  /** Whether readers in other processes can rely on the lifetime of replaced parts. */
+  private boolean hasOwnLifetime() {
+    return table.create().settings().containsKey(TableKeys.OLD_PARTS_LIFETIME.name());
   }
 
   /**
@@ -223,7 +229,12 @@ public final class TableCleaner {
     if (inUse.take(List.of(part))) {
       try {
         // Another thread may have removed or merged it since it was listed.
-        if (parts.isActive(part)) {
+        if (!parts.isActive(part)) {
+          return;
+        }
+        if (part.patch() && hasOwnLifetime() && !Replication.of(table.create())) {
+          parts.removeAfterLifetime(part);
+        } else {
           parts.remove(part);
         }
       } finally {
