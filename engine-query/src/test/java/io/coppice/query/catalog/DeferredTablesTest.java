@@ -7,13 +7,20 @@ import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import io.coppice.base.disk.sim.FaultyDisk;
 import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.disk.sim.TrackingDisk;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.SimTime;
+import io.coppice.base.time.TimeSource;
+import io.coppice.coordination.sim.SimEnsemble;
+import io.coppice.coordination.sim.SimKeeper;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
+import io.coppice.engine.ReplicationConfig;
 import io.coppice.engine.catalog.Layout;
 import io.coppice.engine.catalog.Unserved;
 import io.coppice.query.Session;
 import io.coppice.query.fixture.Texts;
+import io.coppice.replicated.exchange.InProcessTransport;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -135,6 +142,30 @@ class DeferredTablesTest {
     assertThat(sql("SELECT * FROM late")).isEqualTo("1\t10\n2\t20");
     sql("COMMIT");
     assertThat(sql("SELECT count(w) FROM late")).isEqualTo("0");
+  }
+
+  /** Regression: it was opened as a plain table, whose inserts reached no other replica. */
+  @Test
+  void aReplicatedTableIsStillAReplicaAfterARestart() throws IOException {
+    SimKeeper keeper = new SimKeeper(TimeSource.system());
+    try (SimEnsemble ensemble = keeper.connect()) {
+      EngineConfig replica =
+          EngineConfig.on(disk)
+              .withBackgroundThreads(1)
+              .withReplication(
+                  ReplicationConfig.of(ensemble).withTransport(new InProcessTransport()));
+      reopen(replica);
+      sql("CREATE TABLE r (k UInt32) ENGINE = ReplicatedMergeTree('/r', 'a') ORDER BY k");
+      reopen(replica);
+      sql("INSERT INTO r VALUES (1)");
+      assertThat(keeper.children("/r/replicas/a/parts")).containsExactly("all_0_0_0");
+
+      reopen(); // without ZooKeeper
+      assertThatThrownBy(() -> sql("INSERT INTO r VALUES (2)"))
+          .isInstanceOfSatisfying(
+              EngineException.class,
+              e -> assertThat(e.code()).isEqualTo(ErrorCode.TABLE_IS_READ_ONLY));
+    }
   }
 
   @Test

@@ -5,6 +5,7 @@ import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.engine.EngineConfig;
 import io.coppice.engine.LoadProgress;
+import io.coppice.engine.Replication;
 import io.coppice.engine.ReplicationConfig;
 import io.coppice.engine.SmallEngines;
 import io.coppice.engine.catalog.DatabaseEntry;
@@ -54,6 +55,7 @@ final class DeferredOpening {
   Optional<DeferredTable> of(DatabaseEntry database, TableEntry entry) {
     return suitsEngine()
             && !database.replicated()
+            && !Replication.of(entry.create())
             && entry.create().view().isEmpty()
             && factory.supports(entry.create().engineName())
             && !SmallEngines.forgetsRows(entry.create())
