@@ -60,17 +60,23 @@ final class DuePatches {
   /** Whether so many rows of a part are deleted that their space is worth a merge. */
   static boolean isMostlyDeleted(TableState table, Part part, List<Part> patches)
       throws IOException {
+    long deleted = deletedRows(table, part, patches);
+    return deleted > 0 && deleted * DELETED_SHARE >= rowCount(List.of(part));
+  }
+
+  /** The deleted rows of a part; 0 unless its patches delete rows. */
+  static long deletedRows(TableState table, Part part, List<Part> patches) throws IOException {
     List<PartName> names = new ArrayList<>(List.of(part.name()));
     patches.forEach(patch -> names.add(patch.name()));
     Optional<PartSnapshot> held = table.partSet().snapshot(names);
     if (held.isEmpty()) {
-      return false;
+      return 0;
     }
     try (PartSnapshot files = held.get()) {
       TableState.Present present = table.present();
       LoadedPart read = present.seen(part, patches);
       if (!read.patched(VirtualColumns.ROW_EXISTS)) {
-        return false;
+        return 0;
       }
       long deleted = read.rowCount();
       try (BatchStream rows =
@@ -83,7 +89,7 @@ final class DuePatches {
           deleted -= rows.batch().getRowCount();
         }
       }
-      return deleted * DELETED_SHARE >= read.rowCount();
+      return deleted;
     }
   }
 }

@@ -1,9 +1,13 @@
 package io.coppice.engine.table;
 
+import io.coppice.engine.store.Patches;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
 import io.coppice.replicated.queue.VirtualParts;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -45,13 +49,26 @@ public interface RestoredParts {
 
   /** Tells whether the table still has the rows of a part that it got. */
   static Predicate<String> present(TableState table) {
-    VirtualParts active =
-        VirtualParts.of(
-            table.partSet().active().stream()
-                .filter(part -> !part.ofDrop())
-                .filter(part -> part.loaded().filter(one -> one.rowCount() == 0).isEmpty())
-                .map(Part::name)
-                .toList());
+    List<Part> parts = table.partSet().active();
+    List<Part> patches = Patches.among(parts);
+    List<PartName> withRows = new ArrayList<>();
+    for (Part part : parts) {
+      if (!part.ofDrop()
+          && !isEmpty(table, part, Patches.of(part.name(), patches, Long.MAX_VALUE))) {
+        withRows.add(part.name());
+      }
+    }
+    VirtualParts active = VirtualParts.of(withRows);
     return name -> PartName.tryParse(name).flatMap(active::holding).isPresent();
+  }
+
+  /** Whether a part has no rows, or its patches have deleted the last one. */
+  private static boolean isEmpty(TableState table, Part part, List<Part> patches) {
+    try {
+      long deleted = patches.isEmpty() ? 0 : DuePatches.deletedRows(table, part, patches);
+      return part.loaded().filter(one -> one.rowCount() == deleted).isPresent();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 }
