@@ -120,6 +120,19 @@ public final class Patches {
         .toList();
   }
 
+  /**
+   * The same where the coming versions are unknown.
+   *
+   * @param busy parts that are being written anew
+   * @deprecated use {@link #borders(List, PartName, List)}
+   */
+  @Deprecated
+  public static List<Long> borders(PartName patch, List<PartName> active, Set<PartName> busy) {
+    String patched = patch.patchedPartition().orElseThrow();
+    boolean any = busy.stream().anyMatch(part -> part.partition().equals(patched));
+    return borders(active, patch, any ? List.of(OptionalLong.empty()) : List.of());
+  }
+
   /** Whether a part has yet to get a patch, and may have rows that it names. */
   public static boolean isNeeded(Part patch, Part part) {
     return pending(patch.name(), part.name())
