@@ -2,6 +2,7 @@ package io.coppice.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.check.SmallThresholds;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.error.EngineException;
@@ -279,8 +280,19 @@ public final class CrashStory {
    */
   public record Cuts(int stride, int furtherSeeds) {}
 
-  /** Cuts as asked; {@code -Dcoppice.crash.seeds=n} cuts at every operation with n seeds. */
+  /**
+   * Cuts as asked, with parts that commit as large ones do and with logged ones. {@code
+   * -Dcoppice.crash.seeds=n} cuts at every operation with n seeds.
+   */
   public void cut(Cuts asked) throws IOException {
+    for (boolean logged : new boolean[] {false, true}) {
+      try (SmallThresholds parts = SmallThresholds.logging(logged)) {
+        cut(asked, logged ? "logged parts" : "synced parts");
+      }
+    }
+  }
+
+  private void cut(Cuts asked, String kind) throws IOException {
     List<Seen> states = new ArrayList<>();
     states.add(new Seen("", Set.of()));
     run(new SimDisk(0), states);
@@ -300,13 +312,14 @@ public final class CrashStory {
         tried++;
         SimDisk disk = new SimDisk(seed * 1_000_003 + at).crashAt(at);
         int done = run(disk, null);
-        if (done < steps.size()) {
+        if (disk.crashed()) { // after the last step, the cut has hit the stop
           cuts++;
-          reopen(disk.reboot(), done, states, "seed %s, cut at operation %s".formatted(seed, at));
+          String cut = "%s, seed %s, cut at operation %s".formatted(kind, seed, at);
+          reopen(disk.reboot(), done, states, cut);
         }
       }
     }
-    System.out.printf("crash sweep %s: %s operations, %s cuts%n", name, operations, cuts);
+    System.out.printf("crash sweep %s, %s: %s operations, %s cuts%n", name, kind, operations, cuts);
     assertThat(cuts).isPositive().isGreaterThanOrEqualTo(tried * 9 / 10);
   }
 
@@ -321,7 +334,7 @@ public final class CrashStory {
 
   private void reopen(SimDisk disk, int done, List<Seen> states, String cut) throws IOException {
     Seen before = states.get(done);
-    Seen after = states.get(done + 1);
+    Seen after = states.get(Math.min(done + 1, steps.size()));
     try (Engine engine = open(disk, new AtomicLong(1_000_000))) {
       if (!mutatesRows(engine)) {
         assertThat(state(engine))
@@ -346,7 +359,7 @@ public final class CrashStory {
             .noneMatch(entry -> entry.name().startsWith("tmp"));
         table.storage().state().partSet().checkInvariants();
       }
-      if (repeating && done > 0) {
+      if (repeating && done > 0 && done < steps.size()) {
         steps.get(done).run(engine);
         assertThat(state(engine)).as("%s, %s, repeated", name, cut).isEqualTo(after.state());
       }

@@ -3,7 +3,6 @@ package io.coppice.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.management.OperatingSystemMXBean;
-import io.coppice.base.disk.LocalDisk;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
@@ -31,7 +30,7 @@ class ManyPartsTest {
     try (Engine engine = Engine.open(EngineConfig.at(directory).withBackgroundThreads(0))) {
       Table made = engine.createTable(CREATE);
       EngineTest.insert(made, engine.allocator(), 3, 1, 2);
-      table = ((LocalDisk) made.directory()).root();
+      table = Path.of(made.dataPaths().get(0));
     }
     CopiedParts.make(table, count);
     return table;

@@ -63,6 +63,15 @@ public final class SmallThresholds implements AutoCloseable {
     return draw(seed, any -> seed % 2 != 0);
   }
 
+  /** Unless they are logged, small parts commit as large ones do: by synced files and renames. */
+  public static SmallThresholds logging(boolean logged) {
+    SmallThresholds chosen = new SmallThresholds(0, any -> false);
+    Threshold limit = Threshold.BUFFERED_PART_BYTES;
+    chosen.before.put(limit, limit.size);
+    limit.size = logged ? limit.usual : -1;
+    return chosen;
+  }
+
   /** The last draw since the previous call. */
   public static Optional<SmallThresholds> takeLast() {
     Optional<SmallThresholds> taken = Optional.ofNullable(last);

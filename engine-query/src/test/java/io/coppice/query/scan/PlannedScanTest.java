@@ -4,6 +4,7 @@ import static io.coppice.query.scan.ScanFixture.sorted;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.base.check.SmallThresholds;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
@@ -40,9 +41,12 @@ class PlannedScanTest {
   void fill() throws IOException {
     data = directory.resolve("data");
     db = new ScanFixture(data, 0);
-    db.run(
-        "CREATE TABLE t (k UInt32, v UInt32) ENGINE = ReplacingMergeTree ORDER BY k SETTINGS index_granularity = 100, min_bytes_for_wide_part = 0, old_parts_lifetime = 0",
-        "INSERT INTO t SELECT number, 1 FROM numbers(10000)");
+    // A split would carry the files of a logged part, and need no lease.
+    try (SmallThresholds parts = SmallThresholds.logging(false)) {
+      db.run(
+          "CREATE TABLE t (k UInt32, v UInt32) ENGINE = ReplacingMergeTree ORDER BY k SETTINGS index_granularity = 100, min_bytes_for_wide_part = 0, old_parts_lifetime = 0",
+          "INSERT INTO t SELECT number, 1 FROM numbers(10000)");
+    }
   }
 
   @AfterEach
@@ -156,6 +160,17 @@ class PlannedScanTest {
     assertFails(ErrorCode.UNKNOWN_TABLE, () -> catalog.newScan("default", "t"));
     assertFails(ErrorCode.UNKNOWN_DATABASE, () -> catalog.newScan("other", "t"));
     assertFails(ErrorCode.FILE_DOESNT_EXIST, () -> ScanCatalog.ofDirectory(directory).databases());
+  }
+
+  @Test
+  void loggedPartsOutliveTheTableBesideLeasedOnes() throws IOException {
+    db.run("INSERT INTO t SELECT number + 10000, 2 FROM numbers(10)");
+    try (ScanPlan own = scan().plan();
+        ScanPlan foreign = ScanCatalog.ofDirectory(data).newScan("default", "t").plan()) {
+      db.run("DROP TABLE t");
+      assertThat(db.rowsOfCopies(own)).hasSize(10_010);
+      assertThat(db.rowsOfCopies(foreign)).hasSize(10_010);
+    }
   }
 
   @Test

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.coppice.base.check.SmallThresholds;
 import io.coppice.base.disk.sim.FaultyDisk;
 import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.error.EngineException;
@@ -178,10 +179,18 @@ class FullHeapTransactionsTest {
     }
 
     public static void main(String[] arguments) throws IOException {
+      // The heap fills at an operation of the disk, so the new parts must be written there.
+      try (SmallThresholds parts = SmallThresholds.logging(false)) {
+        failUpdates(3); // as patches
+        failUpdates(3000); // as rewritten parts
+      }
+    }
+
+    private static void failUpdates(int rowCount) throws IOException {
       FaultyDisk disk = new FaultyDisk(new SimDisk(1));
       Session session = new Session(open(disk));
       session.update("CREATE TABLE t (k Int32, v Int32) PARTITION BY k ORDER BY k");
-      session.update("INSERT INTO t VALUES (1, 0), (2, 0), (3, 0)");
+      session.update("INSERT INTO t SELECT number % 3, 0 FROM numbers(" + rowCount + ")");
       String update = "UPDATE t SET v = 1 WHERE 1";
       for (int fifths = 2; fifths < 5; fifths++) {
         session.update("BEGIN");
@@ -197,7 +206,9 @@ class FullHeapTransactionsTest {
         assertThat(failure).isNotNull();
         assertThatThrownBy(() -> session.update("COMMIT"))
             .hasMessageContaining("can only be rolled back");
-        assertThat(session.query(Integer.class, "SELECT v FROM t")).containsExactly(0, 0, 0);
+        assertThat(session.query(Integer.class, "SELECT v FROM t"))
+            .hasSize(rowCount)
+            .containsOnly(0);
       }
     }
   }

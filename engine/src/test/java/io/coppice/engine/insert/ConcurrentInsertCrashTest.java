@@ -3,6 +3,7 @@ package io.coppice.engine.insert;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.base.check.SmallThresholds;
 import io.coppice.base.disk.AtomicFile;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.SubDisk;
@@ -35,6 +36,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -43,10 +45,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Concurrent inserts share syncs and hard-link each other's files, and still survive power cuts.
- */
+/** Concurrent inserts share syncs, of the log or of a directory, and still survive power cuts. */
 @Tag("sweep")
 class ConcurrentInsertCrashTest {
   private static final long SEED = Seeds.seed();
@@ -62,7 +64,8 @@ class ConcurrentInsertCrashTest {
   private enum Fault {
     NONE,
     TABLE_DIRECTORY_NOT_SYNCED,
-    SHARED_FILE_NOT_SYNCED,
+    FILE_NOT_SYNCED,
+    LOG_NOT_SYNCED,
     GROUP_NOT_SYNCED
   }
 
@@ -80,33 +83,37 @@ class ConcurrentInsertCrashTest {
     return Engine.open(EngineConfig.on(disk).withThreads(1).withBackgroundThreads(0));
   }
 
-  @Test
-  void acknowledgedRowsOfConcurrentInsertsSurviveAPowerCut() throws IOException {
-    sweep(Fault.NONE, Seeds.count(Sweep.size(15, 100)), false);
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void acknowledgedRowsOfConcurrentInsertsSurviveAPowerCut(boolean logged) throws IOException {
+    sweep(Fault.NONE, Seeds.count(Sweep.size(15, 100)), false, logged);
   }
 
-  @Test
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
   @Tag("extended")
-  void acknowledgedRowsOfGroupedInsertsSurviveAPowerCut() throws IOException {
-    assertThat(sweep(Fault.NONE, Seeds.count(Sweep.size(15, 100)), true))
+  void acknowledgedRowsOfGroupedInsertsSurviveAPowerCut(boolean logged) throws IOException {
+    assertThat(sweep(Fault.NONE, Seeds.count(Sweep.size(15, 100)), true, logged))
         .as("parts of groups")
         .isPositive();
-    assertThatThrownBy(() -> sweep(Fault.GROUP_NOT_SYNCED, 200, true))
+    Fault fault = logged ? Fault.LOG_NOT_SYNCED : Fault.GROUP_NOT_SYNCED;
+    assertThatThrownBy(() -> sweep(fault, 200, true, logged))
         .isInstanceOf(AssertionError.class)
         .hasMessageContaining("acknowledged rows");
   }
 
   @Test
   void aMissingSyncIsCaught() {
-    for (Fault fault : List.of(Fault.TABLE_DIRECTORY_NOT_SYNCED, Fault.SHARED_FILE_NOT_SYNCED)) {
-      assertThatThrownBy(() -> sweep(fault, 200, false))
+    for (Fault fault :
+        List.of(Fault.TABLE_DIRECTORY_NOT_SYNCED, Fault.FILE_NOT_SYNCED, Fault.LOG_NOT_SYNCED)) {
+      assertThatThrownBy(() -> sweep(fault, 200, false, fault == Fault.LOG_NOT_SYNCED))
           .isInstanceOf(AssertionError.class)
           .hasMessageContaining("acknowledged rows");
     }
   }
 
   @Test
-  void insertsThatShareFilesSurviveAPowerCutAtEveryOperation() throws IOException {
+  void overlappingInsertsSurviveAPowerCutAtEveryOperation() throws IOException {
     CrashStory story = new CrashStory("overlapping inserts").create(CREATE);
     for (long value : new long[] {1, 2, 3}) {
       story.then(engine -> insertBesideAnother(engine, value));
@@ -121,7 +128,7 @@ class ConcurrentInsertCrashTest {
   }
 
   @Test
-  void anInsertBesideAnotherSyncsOnlyWhatIsItsOwn() throws IOException {
+  void aSmallInsertSyncsOnlyTheLog() throws IOException {
     FaultyDisk disk = new FaultyDisk(new SimDisk(SEED));
     try (Engine engine = open(disk)) {
       engine.createTable(CREATE);
@@ -130,22 +137,23 @@ class ConcurrentInsertCrashTest {
       insertBesideAnother(engine, 2);
       assertThat(disk.operations().stream().skip(before))
           .filteredOn(operation -> operation.startsWith("sync"))
-          .as("data, marks, index, checksums and two directories")
-          .hasSize(6);
+          .singleElement()
+          .asString()
+          .contains("coppice_redo/");
     }
   }
 
   @Test
-  void aDamagedSharedFileFailsOneInsertAndIsNotSharedAgain(@TempDir Path path) throws IOException {
+  void aDamagedFileOfOnePartReachesNoLaterPart(@TempDir Path path) throws IOException {
     try (Engine engine = Engine.open(EngineConfig.at(path).withBackgroundThreads(0))) {
       Table table = engine.createTable(CREATE);
       insertBesideAnother(engine, 1);
       Files.writeString(Path.of(table.directory().describe("all_1_1_0/columns.txt")), "damaged");
-      assertThatThrownBy(() -> insertBesideAnother(engine, 2))
-          .isInstanceOf(EngineException.class)
-          .hasMessageContaining("columns.txt");
-      insertBesideAnother(engine, 3);
-      assertThat(EngineTest.read(table, engine.allocator(), "a")).containsExactly(1L, 3L);
+      insertBesideAnother(engine, 2);
+      assertThat(Path.of(table.directory().describe("all_2_2_0/columns.txt")))
+          .content()
+          .contains("Int64");
+      assertThat(EngineTest.read(table, engine.allocator(), "a")).containsExactly(1L, 2L);
     }
   }
 
@@ -157,14 +165,16 @@ class ConcurrentInsertCrashTest {
 
   /**
    * @param grouping whether inserts form groups, for which merges must be allowed
+   * @param logged whether the parts commit through the redo log, or as large ones do
    * @return how many parts of groups were found after the cuts
    */
-  private static long sweep(Fault fault, int cuts, boolean grouping) throws IOException {
+  private static long sweep(Fault fault, int cuts, boolean grouping, boolean logged)
+      throws IOException {
     int inserters = grouping ? 2 * THREADS : THREADS;
     long groups = 0;
     Random random = new Random(fault == Fault.NONE ? SEED : Seeds.FIXED);
     ExecutorService threads = Executors.newFixedThreadPool(inserters);
-    try {
+    try (SmallThresholds parts = SmallThresholds.logging(logged)) {
       for (int cut = 0; cut < cuts; cut++) {
         SimDisk disk = new SimDisk(random.nextLong());
         Set<Long> acknowledged = ConcurrentHashMap.newKeySet();
@@ -237,21 +247,24 @@ class ConcurrentInsertCrashTest {
                 return null;
               }
               Object result = call(disk, method, arguments);
-              return fault == Fault.SHARED_FILE_NOT_SYNCED
-                      && result instanceof WritableFile file
-                      && path.endsWith("/columns.txt")
-                  ? withoutSync(file)
+              boolean unsynced =
+                  (fault == Fault.FILE_NOT_SYNCED && path.endsWith("/columns.txt"))
+                      || (fault == Fault.LOG_NOT_SYNCED && path.startsWith("coppice_redo/"));
+              return unsynced && result instanceof WritableFile file
+                  ? withoutSync(file, fault == Fault.LOG_NOT_SYNCED ? 1 : 0)
                   : result;
             });
   }
 
-  private static Object withoutSync(WritableFile file) {
+  /** A file that omits all syncs but the first ones. */
+  private static Object withoutSync(WritableFile file, int first) {
+    AtomicInteger syncs = new AtomicInteger();
     return Proxy.newProxyInstance(
         WritableFile.class.getClassLoader(),
         new Class<?>[] {WritableFile.class},
         (proxy, method, arguments) ->
             switch (method.getName()) {
-              case "sync" -> null;
+              case "sync" -> syncs.incrementAndGet() <= first ? call(file, method, null) : null;
               case "seal" -> call(file, WritableFile.class.getMethod("close"), null);
               default -> call(file, method, arguments);
             });

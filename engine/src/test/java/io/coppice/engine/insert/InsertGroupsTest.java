@@ -3,8 +3,10 @@ package io.coppice.engine.insert;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.base.check.SmallThresholds;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.SubDisk;
+import io.coppice.base.disk.WritableFile;
 import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -20,7 +22,10 @@ import io.coppice.engine.mergetree.MergeTreeStorage;
 import io.coppice.parts.name.PartName;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,6 +34,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.LockSupport;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -42,13 +48,14 @@ class InsertGroupsTest {
   private static final List<Long> FIRST = List.of(100L, 101L);
 
   private static final String NO_MERGES = " SETTINGS min_parts_to_merge_at_once = 50";
+  private static final Pattern GROUP_PART = Pattern.compile("/all_\\d+_\\d+_1");
 
   private final SimDisk disk = new SimDisk(1);
   private final CompletableFuture<Void> released = new CompletableFuture<>();
   private final Semaphore held = new Semaphore(0);
   private final List<FutureTask<InsertResult>> first = new ArrayList<>();
   private final List<TableInsert> idle = new ArrayList<>();
-  private volatile String failingRename = "none";
+  private volatile boolean groupsFail;
   private Engine engine;
   private Table table;
 
@@ -61,7 +68,7 @@ class InsertGroupsTest {
     engine.close();
   }
 
-  /** Holds the threads named "held" at their first sync of a directory. */
+  /** Holds the threads named "held" at their first use of the disk, before they commit. */
   private Disk holding() {
     return (Disk)
         Proxy.newProxyInstance(
@@ -71,21 +78,49 @@ class InsertGroupsTest {
               if (method.getName().equals("within")) {
                 return new SubDisk((Disk) proxy, (String) arguments[0]);
               }
-              if (method.getName().equals("syncDirectory")
-                  && Thread.currentThread().getName().equals("held")) {
+              if (Thread.currentThread().getName().equals("held")) {
                 held.release();
                 released.join();
+              } else if (groupsFail) {
+                for (FutureTask<InsertResult> task : first) {
+                  task.get(); // they could share the record that fails
+                }
               }
-              if (method.getName().equals("rename")
-                  && arguments[1].toString().matches(failingRename)) {
-                throw new IOException("the rename fails");
+              if (method.getName().equals("rename")) {
+                failIfGroup(arguments[1].toString());
               }
-              try {
-                return method.invoke(disk, arguments);
-              } catch (InvocationTargetException e) {
-                throw e.getCause();
-              }
+              Object result = call(disk, method, arguments);
+              return result instanceof WritableFile file
+                      && arguments[0].toString().startsWith("coppice_redo/")
+                  ? failingLog(file)
+                  : result;
             });
+  }
+
+  private Object failingLog(WritableFile file) {
+    return Proxy.newProxyInstance(
+        WritableFile.class.getClassLoader(),
+        new Class<?>[] {WritableFile.class},
+        (proxy, method, arguments) -> {
+          if (arguments != null && arguments[0] instanceof ByteBuffer record) {
+            failIfGroup(StandardCharsets.ISO_8859_1.decode(record.duplicate()));
+          }
+          return call(file, method, arguments);
+        });
+  }
+
+  private void failIfGroup(CharSequence names) throws IOException {
+    if (groupsFail && GROUP_PART.matcher(names).find()) {
+      throw new IOException("the commit fails");
+    }
+  }
+
+  private static Object call(Object target, Method method, Object[] arguments) throws Throwable {
+    try {
+      return method.invoke(target, arguments);
+    } catch (InvocationTargetException e) {
+      throw e.getCause();
+    }
   }
 
   private void create(String definition) {
@@ -175,18 +210,21 @@ class InsertGroupsTest {
     assertThat(read("a")).containsExactlyInAnyOrder(1L, 2L, 100L, 101L);
   }
 
-  @Test
-  void aFailedCommitFailsEveryInsertOfTheGroupAndNoneIsRepeated() throws Exception {
-    create("(a Int64) ENGINE = MergeTree ORDER BY a" + NO_MERGES);
-    holdWriters();
-    List<FutureTask<InsertResult>> queued = List.of(insert(1), insert(2));
-    failingRename = ".*/all_\\d+_\\d+_1";
-    release();
-    for (FutureTask<InsertResult> task : queued) {
-      assertThatThrownBy(task::get).hasStackTraceContaining("the rename fails");
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aFailedCommitFailsEveryInsertOfTheGroupAndNoneIsRepeated(boolean logged) throws Exception {
+    try (SmallThresholds parts = SmallThresholds.logging(logged)) {
+      create("(a Int64) ENGINE = MergeTree ORDER BY a" + NO_MERGES);
+      holdWriters();
+      List<FutureTask<InsertResult>> queued = List.of(insert(1), insert(2));
+      groupsFail = true;
+      release();
+      for (FutureTask<InsertResult> task : queued) {
+        assertThatThrownBy(task::get).hasStackTraceContaining("the commit fails");
+      }
+      insert(3).get();
+      assertThat(read("a")).containsExactlyInAnyOrder(3L, 100L, 101L);
     }
-    insert(3).get();
-    assertThat(read("a")).containsExactlyInAnyOrder(3L, 100L, 101L);
   }
 
   @Test

@@ -88,7 +88,7 @@ class RedoFaultsTest {
         try {
           checkStarts(story, found, random);
         } catch (AssertionError | EngineException e) {
-          throw new AssertionError("seed %d, %s at step %d: %s".formatted(seed, fault, at, e), e);
+          throw new AssertionError("seed %s, %s at step %s: %s".formatted(seed, fault, at, e), e);
         }
       }
     }

@@ -3,7 +3,6 @@ package io.coppice.engine.table;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.coppice.base.disk.LocalDisk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.SimTime;
@@ -95,7 +94,7 @@ class FailingMergeTest {
 
   /** Turns a byte of a part's data. */
   private static void damage(Table table, String part) throws IOException {
-    Path data = ((LocalDisk) table.directory()).root().resolve(part + "/data.bin");
+    Path data = Path.of(table.dataPaths().get(0), part, "data.bin");
     byte[] bytes = Files.readAllBytes(data);
     bytes[bytes.length / 2] ^= 0x40;
     Files.write(data, bytes);

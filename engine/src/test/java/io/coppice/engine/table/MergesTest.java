@@ -331,7 +331,7 @@ class MergesTest {
   private static Disk beforeRenaming(Disk disk, String part, IoAction work) {
     InvocationHandler calls =
         (self, method, arguments) -> {
-          if (method.getName().equals("rename") && arguments[1].equals(part)) {
+          if (method.getName().equals("rename") && arguments[1].toString().endsWith(part)) {
             work.run();
           }
           try {
