@@ -6,7 +6,7 @@ INSERT INTO t SELECT * FROM made WHERE id % 3 = 1 AND id < 600
 INSERT INTO t SELECT * FROM made WHERE id % 3 = 2 AND id < 600
 CREATE TABLE u AS t ENGINE = MergeTree ORDER BY id SETTINGS index_granularity = 8
 INSERT INTO u SELECT * FROM made WHERE id % 7 = 0
-DELETE FROM u WHERE id % 5 = 1
+DELETE FROM u WHERE id % 5 = 1 SETTINGS lightweight_delete_mode = 'alter_update'
 CREATE TABLE r AS t ENGINE = ReplacingMergeTree(few) ORDER BY id SETTINGS index_granularity = 8
 INSERT INTO r SELECT * FROM made
 INSERT INTO r SELECT * REPLACE (2 AS few, 'second' AS s) FROM made WHERE id BETWEEN 100 AND 400 AND id % 2 = 0

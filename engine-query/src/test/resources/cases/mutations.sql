@@ -375,7 +375,7 @@ UPDATE t SET v = 100 WHERE k = 1;
 ALTER TABLE t DROP PART 'all_1_1_0';
 SELECT arraySort(groupArray((k, v))) FROM t;
 UPDATE t SET v = 20 WHERE k = 2;
-ALTER TABLE t DETACH PART 'all_2_2_0_3';
+ALTER TABLE t DETACH PART 'all_2_2_0';
 SELECT count() FROM t;
 ALTER TABLE t ATTACH PARTITION ALL;
 SELECT arraySort(groupArray((k, v))) FROM t;

@@ -519,8 +519,14 @@ class RightsInTransactionsTest {
     String update = "BEGIN; UPDATE d.p SET v = v + 1 WHERE k = 1";
     Session embedded = db.login("ann");
     db.run(ann, update);
-    db.run(embedded, update);
     db.admin(update + "; COMMIT");
+    assertThat(db.fails(ErrorCode.SERIALIZATION_ERROR, ann, "COMMIT"))
+        .contains("the same row")
+        .doesNotContain("777123");
+
+    db.run(ann, update);
+    db.run(embedded, update);
+    db.admin("ALTER TABLE d.p UPDATE v = v + 1 WHERE k = 1");
     assertThat(db.fails(ErrorCode.SERIALIZATION_ERROR, ann, "COMMIT"))
         .contains("part [HIDDEN]_1_1_0");
     assertThatThrownBy(embedded.transaction().orElseThrow()::commit)

@@ -41,6 +41,22 @@ class ThresholdsTest {
           "OPTIMIZE TABLE states FINAL");
   private static final String PARTS =
       "SELECT table, name, hash_of_all_files FROM system.parts WHERE active";
+  private static final String BACKGROUND = "the background work";
+
+  /** They come last, because the thresholds choose between patches and rewritten parts. */
+  private static final List<String> CHANGES =
+      List.of(
+          "UPDATE u SET wide = id WHERE id % 3 = 0",
+          "DELETE FROM u WHERE id % 11 = 2",
+          "SELECT id, wide, s FROM u",
+          "BEGIN",
+          "UPDATE u SET s = 'new' WHERE id % 4 = 0",
+          "DELETE FROM u WHERE id = 14",
+          "SELECT id, s FROM u",
+          "COMMIT",
+          "SELECT * FROM u WHERE id < 500",
+          BACKGROUND,
+          "SELECT * FROM u WHERE id >= 0");
 
   @Test
   void smallThresholdsAreAllCrossedAndChangeNothing() throws IOException, URISyntaxException {
@@ -50,6 +66,7 @@ class ThresholdsTest {
     script.removeIf(line -> line.isBlank() || line.startsWith("--"));
     script.addAll(MERGES);
     script.add(PARTS);
+    script.addAll(CHANGES);
     Map<String, List<String>> expected = new HashMap<>();
     assertThat(differences(script, 1, expected)).isEmpty();
 
@@ -89,6 +106,8 @@ class ThresholdsTest {
             if (!rows.equals(expected.computeIfAbsent(sql, any -> rows))) {
               assertThat(rows).containsExactlyElementsOf(expected.get(sql));
             }
+          } else if (sql.equals(BACKGROUND)) {
+            engine.runBackgroundWork();
           } else {
             session.update(sql);
           }

@@ -186,7 +186,7 @@ class GrowthTest {
     TableDefinition.column | COLUMNS | SELECT * FROM t WHERE p = 2
     AlterPreflight.fitsEveryPart | PARTITIONS | ALTER TABLE t MODIFY COMMENT 'c'
     Mutations.kills | PARTITIONS | ALTER TABLE t DELETE WHERE v < 0 SETTINGS mutations_sync = 0; work
-    TableMutations.mayLeaveOut | PARTITIONS | DELETE FROM t WHERE p = 2
+    TableMutations.mayLeaveOut | PARTITIONS | DELETE FROM t WHERE p = 2 SETTINGS lightweight_delete_mode = 'alter_update'
     """)
   void aPlantedFaultIsFound(String method, Dimension dimension, String script) throws IOException {
     assertThat(excess(script, dimension)).isEmpty();
