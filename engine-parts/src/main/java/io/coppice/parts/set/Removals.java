@@ -95,7 +95,16 @@ public final class Removals {
    * blocks of such a part does not change that.
    */
   public Predicate<PartName> droppedParts() {
-    List<Removal> drops = all().filter(removal -> OF_PARTS.contains(removal.kind())).toList();
+    return partsOf(OF_PARTS);
+  }
+
+  /** The same for those that no empty part has covered, so that no later part tells of them. */
+  public Predicate<PartName> uncoveredParts() {
+    return partsOf(Set.of(Kind.ROWS));
+  }
+
+  private Predicate<PartName> partsOf(Set<Kind> kinds) {
+    List<Removal> drops = all().filter(removal -> kinds.contains(removal.kind())).toList();
     if (drops.stream().anyMatch(removal -> removal.range().isEmpty())) {
       return any -> true;
     }

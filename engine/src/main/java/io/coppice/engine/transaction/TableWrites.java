@@ -115,14 +115,19 @@ final class TableWrites {
                 snapshot.hasRowsOf(holder)
                     ? changed.containsKey(old)
                         || CombinedRows.areComparedBy(definition())
-                        || !isDropped(old, holder)
+                        || !isSpanned(old, holder)
                     : knowsChangedRows(old)
                         && snapshot.knowsChangesOf(holder)
                         && !isDropped(old, holder))
         .orElseThrow(() -> changedPart(old));
   }
 
-  /** A merge may span a part that has left. */
+  /** A merge may span a part that has left. One that a TTL has emptied has not left. */
+  private boolean isSpanned(Part old, Part holder) {
+    return !holder.equals(old) && snapshot.removals().uncoveredParts().test(old.name());
+  }
+
+  /** The same, or an empty part has covered it. */
   private boolean isDropped(Part old, Part holder) {
     return !holder.equals(old) && snapshot.removals().droppedParts().test(old.name());
   }
