@@ -384,7 +384,11 @@ public final class DeduplicationLog implements AutoCloseable {
   public void abandon(List<Entry> entries) {
     unsaved.addAll(entries);
     // No file can be created while a start may find the parts in the redo log.
-    Cleanup.run("close the deduplication log", this::close);
+    try {
+      Cleanup.run("close the deduplication log", this::close);
+    } catch (OutOfMemoryError e) {
+      // The file is given up all the same, so the table need not close.
+    }
   }
 
   /**
