@@ -28,6 +28,7 @@ import io.coppice.engine.insert.LocalInserts;
 import io.coppice.engine.insert.LocalPositions;
 import io.coppice.engine.insert.PartIds;
 import io.coppice.engine.insert.PlainCommit;
+import io.coppice.engine.resources.DiskSpace;
 import io.coppice.engine.runtime.Cleanup;
 import io.coppice.engine.runtime.IoAction;
 import io.coppice.engine.store.Mutations.Mutation;
@@ -729,8 +730,12 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
 
   @Override
   public void shutdown() {
-    cleaner.deleteWithdrawn();
-    cleaner.renameListed();
+    // Renaming a logged part takes a record, for which a full disk has no other room.
+    try (DiskSpace.Loan room =
+        cleaner.hasDropLists() ? context.resources().space().lendIfFull() : () -> {}) {
+      cleaner.deleteWithdrawn();
+      cleaner.renameListed();
+    }
   }
 
   /** Other disks may be slow, so their files are deleted when the catalog is no longer locked. */
