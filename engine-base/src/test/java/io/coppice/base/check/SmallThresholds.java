@@ -65,10 +65,22 @@ public final class SmallThresholds implements AutoCloseable {
 
   /** Unless they are logged, small parts commit as large ones do: by synced files and renames. */
   public static SmallThresholds logging(boolean logged) {
+    return usualOr(logged, Map.of(Threshold.BUFFERED_PART_BYTES, -1L));
+  }
+
+  /** Unless they are patches, changes of few rows rewrite their parts as large ones do. */
+  public static SmallThresholds patching(boolean patches) {
+    return usualOr(
+        patches, Map.of(Threshold.PATCH_ROWS, 0L, Threshold.PATCH_SHARE, Long.MAX_VALUE));
+  }
+
+  private static SmallThresholds usualOr(boolean usual, Map<Threshold, Long> others) {
     SmallThresholds chosen = new SmallThresholds(0, any -> false);
-    Threshold limit = Threshold.BUFFERED_PART_BYTES;
-    chosen.before.put(limit, limit.size);
-    limit.size = logged ? limit.usual : -1;
+    others.forEach(
+        (one, size) -> {
+          chosen.before.put(one, one.size);
+          one.size = usual ? one.usual : size;
+        });
     return chosen;
   }
 

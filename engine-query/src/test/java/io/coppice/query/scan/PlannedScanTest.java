@@ -212,7 +212,7 @@ class PlannedScanTest {
     try (ScanPlan plan = before.plan()) {
       byte[] bytes = plan.splits().get(0).toBytes();
       assertFails(ErrorCode.CORRUPTED_DATA, () -> Split.fromBytes(Arrays.copyOf(bytes, 40)));
-      bytes[7]++;
+      bytes[7] = 5;
       assertFails(ErrorCode.UNKNOWN_FORMAT_VERSION, () -> Split.fromBytes(bytes));
     }
     db.run("ALTER TABLE t MODIFY COLUMN v String");

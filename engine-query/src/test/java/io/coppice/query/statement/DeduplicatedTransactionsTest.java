@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.coppice.backup.store.Destinations;
+import io.coppice.base.check.SmallThresholds;
 import io.coppice.base.disk.sim.FaultyDisk;
 import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.error.EngineException;
@@ -93,6 +94,7 @@ class DeduplicatedTransactionsTest {
 
   @AfterEach
   void close() {
+    disk.heal(); // a planted lack of memory would end the JVM of a failed test
     engine.close();
     LOG.setLevel(null);
   }
@@ -677,14 +679,22 @@ class DeduplicatedTransactionsTest {
   }
 
   /** Regression: the commit repeated the merge without the TTL, and the deleted row came back. */
-  @Test
-  void aCommitBringsNoRowsBackThatARemovedTtlHasExpired() throws IOException {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aCommitBringsNoRowsBackThatARemovedTtlHasExpired(boolean patches) throws IOException {
     run("CREATE TABLE s (k Int32, d Date) ORDER BY k");
     run("INSERT INTO s VALUES (1, '2001-01-01'), (2, '2100-01-01')");
-    run("BEGIN", "ALTER TABLE s UPDATE d = '2100-01-02' WHERE k = 2");
+    try (SmallThresholds changes = SmallThresholds.patching(patches)) {
+      run("BEGIN", "ALTER TABLE s UPDATE d = '2100-01-02' WHERE k = 2");
+    }
     runBeside("ALTER TABLE s MODIFY TTL d SETTINGS materialize_ttl_after_modify = 0", MERGE);
     runBeside("ALTER TABLE s REMOVE TTL", "DELETE FROM s WHERE k = 1");
-    fails(ErrorCode.SERIALIZATION_ERROR, "COMMIT");
+    if (patches) {
+      run("COMMIT");
+    } else {
+      fails(ErrorCode.SERIALIZATION_ERROR, "COMMIT");
+    }
+    assertThat(run("SELECT d FROM s")).isEqualTo(patches ? "2100-01-02" : "2100-01-01");
     assertThat(rows("s")).isEqualTo("[2]");
   }
 

@@ -3,6 +3,7 @@ package io.coppice.query.statement;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.base.check.SmallThresholds;
 import io.coppice.base.disk.AtomicFile;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.sim.FaultyDisk;
@@ -249,7 +250,8 @@ class ReadOnlyCommitsTest {
             killed.add(copy(sim));
           }
         };
-    try (Engine writer = open(watched(sim, kill), false)) {
+    try (SmallThresholds parts = SmallThresholds.logging(false);
+        Engine writer = open(watched(sim, kill), false)) {
       run(writer, "INSERT INTO a VALUES (5), (6)");
     }
     SimDisk disk = killed.get(0);

@@ -3,6 +3,7 @@ package io.coppice.query.statement;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.base.check.SmallThresholds;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.seed.Seeds;
@@ -13,11 +14,17 @@ import java.io.UncheckedIOException;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A commit repeats the merges of its changed parts, and must bring back no row that they took. */
+/**
+ * A commit repeats the merges of its rewritten parts, and must bring back no row that they took. A
+ * patch needs that only where merges fold rows.
+ */
+@ParameterizedClass
+@ValueSource(booleans = {false, true})
 class RepeatedMergesTest {
   private static final String TABLE = "CREATE TABLE t (k Int32, d Date, x Int8) ORDER BY k TTL d";
   private static final String ROWS =
@@ -32,9 +39,23 @@ class RepeatedMergesTest {
   private final TieredWorld world = new TieredWorld(Seeds.seed());
   private final Session own = new Session(world.engine);
 
+  private final boolean patches;
+  private final SmallThresholds changes;
+
+  /** Some tests act at a step of a merge on the disk. */
+  private final SmallThresholds parts = SmallThresholds.logging(false);
+
+  RepeatedMergesTest(boolean patches) {
+    this.patches = patches;
+    this.changes = SmallThresholds.patching(patches);
+  }
+
   @AfterEach
   void close() {
-    world.close();
+    try (parts;
+        changes) {
+      world.close();
+    }
   }
 
   private void begin(String change) throws IOException {
@@ -48,6 +69,16 @@ class RepeatedMergesTest {
         .isInstanceOfSatisfying(
             EngineException.class,
             e -> assertThat(e.code()).isEqualTo(ErrorCode.SERIALIZATION_ERROR));
+  }
+
+  /** A patch leaves the result of the merge as it is. */
+  private void commitConflictsUnlessPatched() throws IOException {
+    if (patches) {
+      own.update("COMMIT");
+    } else {
+      commitConflicts();
+    }
+    assertThat(world.sql("SELECT x FROM t WHERE k = 2")).isEqualTo(patches ? "1" : "0");
   }
 
   /** Regression: the deletion mark came back, and hid the later insert. */
@@ -82,13 +113,24 @@ class RepeatedMergesTest {
     assertThat(world.sql(READ)).isEqualTo("[(2,0)]");
   }
 
+  /** Regression: a patch took the empty result of the merge for a drop, and was refused. */
+  @Test
+  void aChangeOfAPartThatExpiresWholeCommits() throws IOException {
+    world.sql(TABLE, "INSERT INTO t VALUES (2, '2030-01-02', 0)");
+    begin(UPDATE);
+    assertThat(world.sql(MERGE, READ)).isEqualTo("[]");
+    own.update(UPDATE);
+    own.update("COMMIT");
+    assertThat(world.sql(READ)).isEqualTo("[]");
+  }
+
   @Test
   void aTtlThatIsStoppedAfterItsMergeConflicts() throws IOException {
     world.sql(TABLE, ROWS);
     begin(UPDATE);
     world.sql(MERGE, "SYSTEM STOP TTL MERGES t", MERGE);
-    commitConflicts();
-    assertThat(world.sql(READ)).isEqualTo("[(2,0)]");
+    commitConflictsUnlessPatched();
+    assertThat(world.sql("SELECT k FROM t")).isEqualTo("2");
   }
 
   @Test
@@ -176,8 +218,11 @@ class RepeatedMergesTest {
     world.sql(
         "CREATE TABLE t (k Int32, d Date, x Int8) ORDER BY k", ROWS, "ALTER TABLE t " + alter);
     begin(UPDATE);
-    world.sql(MERGE);
-    commitConflicts();
+    String read = "SELECT c FROM t ORDER BY k";
+    String stored = world.sql(MERGE, read);
+    world.time.advance(Duration.ofSeconds(5));
+    commitConflictsUnlessPatched();
+    assertThat(world.sql(read)).isEqualTo(stored);
   }
 
   @ParameterizedTest
@@ -192,7 +237,7 @@ class RepeatedMergesTest {
     String stored = world.sql(MERGE, read);
     world.time.advance(Duration.ofSeconds(5));
     if (conflicts) {
-      commitConflicts();
+      commitConflictsUnlessPatched();
     } else {
       own.update("COMMIT");
     }
@@ -214,7 +259,13 @@ class RepeatedMergesTest {
         "ALTER TABLE t ADD COLUMN c Int8 DEFAULT 1");
     beginDuringNextMerge("ALTER TABLE t " + alter);
     world.sql(MERGE);
-    if (conflicts) {
+    if (conflicts && patches) { // the merge begins again, because it has stored no row ids
+      String read = "SELECT k, c, e FROM t ORDER BY k";
+      String merged = world.sql(read);
+      own.update("COMMIT");
+      assertThat(world.sql(read)).isEqualTo(merged);
+      assertThat(world.sql(READ)).isEqualTo("[(1,3),(2,1)]");
+    } else if (conflicts) {
       commitConflicts();
     } else {
       own.update("COMMIT");

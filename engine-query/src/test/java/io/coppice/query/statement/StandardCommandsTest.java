@@ -85,6 +85,9 @@ class StandardCommandsTest {
       UPDATE t SET a = NULL => NULL
       UPDATE t SET a = -1 => violated
       DELETE FROM t WHERE 1 / (a - 1) > 0 => zero
+      MERGE INTO t USING loose ON t.k = 1 WHEN MATCHED THEN UPDATE SET a = loose.a => violated
+      MERGE INTO t USING loose ON t.k = 1 WHEN MATCHED THEN UPDATE SET a = NULL => NULL
+      MERGE INTO t USING loose ON t.k = 2 WHEN NOT MATCHED THEN INSERT (k, d, a) VALUES (2, DATE '2100-01-01', loose.a) => violated
       ALTER TABLE t ADD CONSTRAINT c CHECK (z < 5) => violates
       CREATE TABLE u (a INT CHECK (a > 0)) AS SELECT a FROM loose => violated
       CREATE TABLE u (a INT CHECK (a > 0)) CLONE AS loose => may violate

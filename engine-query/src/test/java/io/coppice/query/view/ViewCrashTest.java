@@ -3,6 +3,7 @@ package io.coppice.query.view;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.base.check.SmallThresholds;
 import io.coppice.base.disk.AtomicFile;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.sim.SimDisk;
@@ -76,7 +77,23 @@ class ViewCrashTest {
     sweep(SEED, before, story, stride, check);
   }
 
+  /** Large parts commit by a list, and small ones through the redo log. */
   private static void sweep(
+      long seed, List<String> before, List<String> story, int stride, Check check)
+      throws IOException {
+    for (boolean logged : new boolean[] {false, true}) {
+      try (SmallThresholds parts = SmallThresholds.logging(logged)) {
+        cut(
+            seed,
+            before,
+            story,
+            stride,
+            (disk, done, cut) -> check.run(disk, done, logged ? cut + ", logged" : cut));
+      }
+    }
+  }
+
+  private static void cut(
       long seed, List<String> before, List<String> story, int stride, Check check)
       throws IOException {
     Random random = new Random(seed);

@@ -3,6 +3,7 @@ package io.coppice.simulation.story;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.base.disk.AtomicFile;
 import io.coppice.coordination.Coordinator;
 import io.coppice.coordination.ForwardingCoordinator;
 import io.coppice.coordination.MultiResult;
@@ -78,6 +79,27 @@ class SmallPartStoriesTest extends TwoReplicas {
           .allMatch(count -> count <= 65);
       assertThat(parts).map(part -> links(replica, part, "checksums.txt")).containsOnly(1);
     }
+  }
+
+  @Test
+  @Tag("extended")
+  void aDamagedSharedFileFailsOneInsertAndIsNotSharedAgain() {
+    create(NO_MERGES);
+    b.stop();
+    stream(0, STREAM);
+    List<String> linked =
+        a.parts("t").stream().filter(part -> links(a, part, "columns.txt") > 1).toList();
+    a.call(
+        Duration.ofMinutes(1),
+        engine -> {
+          for (String part : linked) {
+            AtomicFile.write(a.table("t").directory(), part + "/columns.txt", new byte[] {'?'});
+          }
+          return linked;
+        });
+    assertThatThrownBy(() -> insert(a, STREAM)).hasMessageContaining("columns.txt");
+    insert(a, STREAM + 1);
+    assertThat(rows(a)).hasSize(STREAM + 1).doesNotContain(STREAM);
   }
 
   @Test
