@@ -113,6 +113,11 @@ public final class Activation {
               replica.name()));
     }
     MultiResult result = session.multi(ops);
+    if (result instanceof Refused refused
+        && refused.reason() == Reason.NO_NODE
+        && ops.get(refused.index()).kind() == Op.Kind.DELETE) {
+      return begin(replica, session, address); // the former session has just expired
+    }
     if (result instanceof Refused refused && refused.reason() == Reason.NODE_EXISTS) {
       throw replica.error(
           ErrorCode.REPLICA_IS_ALREADY_ACTIVE,
