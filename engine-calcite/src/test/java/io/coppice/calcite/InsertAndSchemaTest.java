@@ -5,6 +5,7 @@ import static io.coppice.calcite.CalciteFixture.update;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.base.check.SmallThresholds;
 import io.coppice.calcite.CalciteFixture.Way;
 import java.io.IOException;
 import java.math.BigDecimal;
@@ -120,8 +121,11 @@ class InsertAndSchemaTest {
   @Test
   @Tag("extended")
   void theFactoryReadsALockedDirectoryAndABackup() throws Exception {
+    // A logged part needs no lease, so the table gets one of each kind.
+    try (SmallThresholds parts = SmallThresholds.logging(false)) {
+      db.coppice("INSERT INTO t (k, name) VALUES (1, 'old')");
+    }
     db.coppice(
-        "INSERT INTO t (k, name) VALUES (1, 'old')",
         "INSERT INTO t (k, name) VALUES (1, 'new')",
         "BACKUP DATABASE default TO File('" + directory.resolve("backup") + "')");
     Path model = directory.resolve("model.json");

@@ -3,6 +3,7 @@ package io.coppice.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.base.check.SmallThresholds;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.time.SimTime;
@@ -139,8 +140,10 @@ class StopTest {
   private CoppiceServer withManyParts(String engine, DiskHook hook) throws IOException {
     CoppiceServer server = start("a", engine, hook);
     sql(server, "ALTER TABLE t MODIFY SETTING max_bytes_to_merge_at_max_space_in_pool = 1");
-    for (int x = 0; x < PARTS; x++) {
-      sql(server, "INSERT INTO t VALUES (" + x + ")");
+    try (SmallThresholds parts = SmallThresholds.logging(false)) { // the gates are on the disk
+      for (int x = 0; x < PARTS; x++) {
+        sql(server, "INSERT INTO t VALUES (" + x + ")");
+      }
     }
     return server;
   }
@@ -156,12 +159,12 @@ class StopTest {
   }
 
   /** Has a statement outdate many parts, and stops the server while the first is being deleted. */
-  private void stopWhileDeleting(String engine, String statement) throws IOException {
+  private void stopWhileDeleting(String engine, String statement, int newParts) throws IOException {
     Gate deleting = new Gate("deleteRecursively delete_tmp_.*");
     CoppiceServer server = withManyParts(engine, deleting);
     sql(server, statement, "alter_sync=0");
     stopAt(deleting, server);
-    assertThat(partsOnDisk()).isGreaterThanOrEqualTo(PARTS);
+    assertThat(partsOnDisk()).as("all but that one").isGreaterThanOrEqualTo(PARTS + newParts - 1L);
   }
 
   @ParameterizedTest
@@ -169,7 +172,7 @@ class StopTest {
   @Tag("slow")
   void neitherTheStopNorTheNextStartWaitsUntilMergedPartsAreDeleted(String engine)
       throws IOException {
-    stopWhileDeleting(engine, "OPTIMIZE TABLE t FINAL");
+    stopWhileDeleting(engine, "OPTIMIZE TABLE t FINAL", 1);
     Gate deleting = new Gate("rename all_.*");
     CoppiceServer server = start("a", engine, deleting);
     deleting.reached.join();
@@ -184,7 +187,7 @@ class StopTest {
   @Test
   @Tag("extended")
   void aDropThatTheStopCutsShortIsFinishedAfterTheNextStart() throws IOException {
-    stopWhileDeleting(REPLICATED, "ALTER TABLE t DROP PARTITION tuple()");
+    stopWhileDeleting(REPLICATED, "ALTER TABLE t DROP PARTITION tuple()", 0);
     CoppiceServer server = start("a", REPLICATED);
     sql(server, "SYSTEM SYNC REPLICA t");
     assertThat(sql(server, "SELECT count() FROM t")).isEqualTo("0");
