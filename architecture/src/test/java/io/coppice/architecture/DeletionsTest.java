@@ -34,7 +34,7 @@ class DeletionsTest {
       SharedDrops SharedEngine SharedParts SharedUploads SpillFile SpilledRuns Spool SpoolRepair
       StagedLocalFile Staging SubDisk SyncedFiles TableCleaner TableInsert TableMerges
       TableMutations TableSnapshot TableState Temporary TlsStores UnfinishedMutations
-      UnpackedLibraries WideColumns WindowsFiles
+      RedoLog UnpackedLibraries WideColumns WindowsFiles
       """;
 
   @Test
