@@ -2,6 +2,7 @@ package io.coppice.query.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.coppice.base.disk.WritableFile;
 import io.coppice.base.disk.sim.FaultyDisk;
@@ -12,6 +13,7 @@ import io.coppice.base.time.SimTime;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.engine.catalog.Layout;
+import io.coppice.engine.redo.Redo;
 import io.coppice.engine.redo.RedoRecords;
 import io.coppice.engine.scan.ScanCatalog;
 import io.coppice.engine.scan.ScanPlan;
@@ -130,6 +132,38 @@ class SmallCommitsTest {
 
   private List<String> syncsSince(long first) {
     return disk.operations().stream().skip(first).filter(one -> one.startsWith("sync")).toList();
+  }
+
+  /** A full heap can end a step with any unchecked exception, also behind the log's sync. */
+  @Test
+  @Tag("extended")
+  void anUncheckedFailureOfTheLogTellsTheOutcomeOfACommit() throws IOException {
+    String total = "SELECT (SELECT sum(v) FROM a) + (SELECT sum(v) FROM b)";
+    for (int step = 0; ; step += 3) {
+      restartOn(new SimDisk(1));
+      create("a", "b");
+      Session session = new Session(engine);
+      session.update("BEGIN");
+      session.update("UPDATE a SET v = 1 WHERE k = 0");
+      session.update("INSERT INTO b VALUES (1, 1)");
+      long at = disk.operationCount() + step;
+      disk.runAt(
+          at,
+          () -> {
+            if (StackWalker.getInstance()
+                .walk(
+                    all -> all.anyMatch(one -> one.getClassName().equals(Redo.class.getName())))) {
+              throw new IllegalArgumentException("Self-suppression not permitted");
+            }
+          });
+      Throwable failure = catchThrowable(() -> session.update("COMMIT"));
+      if (disk.operationCount() < at) {
+        return;
+      }
+      disk.runAt(Long.MAX_VALUE, () -> {});
+      restartOn(files.reboot());
+      assertThat(sql(total).strip()).as("step %s", step).isEqualTo(failure == null ? "2" : "0");
+    }
   }
 
   // Syncs

@@ -24,7 +24,7 @@ final class BufferedDirectories {
       Map<String, Buffered> beside = byParent.get(path.substring(0, slash));
       Buffered found =
           beside == null ? null : beside.get(next < 0 ? path : path.substring(0, next));
-      if (found != null) {
+      if (found != null && found.state != Buffered.State.GONE) {
         return found;
       }
       slash = next;
@@ -34,7 +34,9 @@ final class BufferedDirectories {
 
   /** Those directly in a directory. */
   List<Buffered> in(String directory) {
-    return List.copyOf(byParent.getOrDefault(directory, Map.of()).values());
+    return byParent.getOrDefault(directory, Map.of()).values().stream()
+        .filter(one -> one.state != Buffered.State.GONE)
+        .toList();
   }
 
   /** Those anywhere below a directory, in the order of their paths. */
@@ -55,6 +57,11 @@ final class BufferedDirectories {
 
   /** Returns false if its path is taken. */
   synchronized boolean add(Buffered directory) {
+    Buffered former =
+        byParent.getOrDefault(DiskPath.parent(directory.path), Map.of()).get(directory.path);
+    if (former != null && former.state == Buffered.State.GONE) { // memory ran out at its removal
+      remove(former);
+    }
     Map<String, Buffered> beside =
         byParent.computeIfAbsent(DiskPath.parent(directory.path), any -> new ConcurrentHashMap<>());
     boolean added = beside.putIfAbsent(directory.path, directory) == null;

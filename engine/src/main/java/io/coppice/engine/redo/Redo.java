@@ -436,12 +436,14 @@ public final class Redo {
     try {
       withLog(open -> append(open, record, added));
     } catch (IOException | RuntimeException | OutOfMemoryError e) {
-      refuseIfInDoubt(e);
-      throw e;
+      if (added.isEmpty() || !added.get(0).isLogged()) { // giving up the lock can fail too
+        refuseIfInDoubt(e);
+        throw e;
+      }
     }
     try {
       finish.run();
-    } catch (OutOfMemoryError e) {
+    } catch (RuntimeException | Error e) {
       // The commit stands. Its owner deletes the temporary directories, and a checkpoint writes.
     }
   }
@@ -458,6 +460,9 @@ public final class Redo {
       usedNanos = time.monotonicNanos();
       open.flush(open.add(record, durable), durable);
     } catch (IOException | RuntimeException | Error e) {
+      for (int i = 0; i < added.size(); i++) {
+        added.get(i).state = State.GONE; // first, because it needs no memory
+      }
       added.forEach(directories::remove);
       throw e;
     }
