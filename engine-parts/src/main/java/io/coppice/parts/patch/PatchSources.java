@@ -24,6 +24,9 @@ import org.apache.arrow.memory.BufferAllocator;
  * patch share this, and pass themselves in. Thread-safe.
  */
 public final class PatchSources {
+  /** More than the entry of one source takes. */
+  private static final long MAX_LISTED_BYTES = 256;
+
   /** Consecutive rows [from, to) of the patch that name the same part. */
   record Run(PartName source, long from, long to) {}
 
@@ -57,9 +60,15 @@ public final class PatchSources {
     return names.isEmpty();
   }
 
-  /** Empty if the file does not tell. The patch's rows then do. */
+  /**
+   * Empty if the file does not tell. The patch's rows then do. They are also quicker where the file
+   * names the parts of many other partitions.
+   */
   private List<PartName> listed(LoadedPart patch) {
-    if (listed == null && patch.files().containsKey(SourcePartsFile.NAME)) {
+    if (listed == null
+        && patch.files().containsKey(SourcePartsFile.NAME)
+        && patch.files().get(SourcePartsFile.NAME)
+            <= MAX_LISTED_BYTES * patch.rowCount() + MAX_LISTED_BYTES) {
       try {
         byte[] bytes = patch.readAll(SourcePartsFile.NAME, SourcePartsFile.LIMIT_BYTES);
         listed =

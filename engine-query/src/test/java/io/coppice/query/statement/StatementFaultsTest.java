@@ -155,7 +155,7 @@ class StatementFaultsTest {
           "ALTER TABLE t MODIFY TTL toDate('2140-01-01') + k",
           "ALTER TABLE t MODIFY TTL toDate('2140-01-01') + k; ALTER TABLE t REMOVE TTL",
           "ALTER TABLE t MODIFY TTL toDate('2140-01-01') + k; ALTER TABLE t MATERIALIZE TTL",
-          "DELETE FROM t WHERE k = 1; ALTER TABLE t APPLY DELETED MASK",
+          "DELETE FROM t WHERE k = 1 SETTINGS lightweight_delete_mode = 'alter_update'; ALTER TABLE t APPLY DELETED MASK",
           "UPDATE patched SET v = 9 WHERE k = 1; ALTER TABLE patched APPLY PATCHES",
           "ALTER TABLE t MODIFY SETTING old_parts_lifetime = 7",
           "ALTER TABLE once RESET SETTING non_replicated_deduplication_window",

@@ -31,7 +31,12 @@ public record DatabaseStatements(
         .detach(
             name,
             () ->
-                waiting.detach(Tables.in(name), () -> registry.databases().detach(name, ifExists)));
+                waiting.detach(
+                    Tables.in(name),
+                    () ->
+                        registry.alreadyOpen().stream()
+                            .filter(table -> Tables.in(name).test(table.name())),
+                    () -> registry.databases().detach(name, ifExists)));
   }
 
   public void drop(String name, boolean ifExists, Map<String, Literal> settings) {

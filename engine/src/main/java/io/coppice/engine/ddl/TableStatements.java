@@ -157,7 +157,9 @@ public record TableStatements(
       return;
     }
     waiting.detach(
-        Tables.inDefault(name)::equals, () -> registry.drops().detach(name, ifExists, permanently));
+        Tables.inDefault(name)::equals,
+        () -> registry.snapshots().catalog().ifOpen(Tables.inDefault(name)).stream(),
+        () -> registry.drops().detach(name, ifExists, permanently));
   }
 
   public Storage attach(TableName name, boolean ifNotExists) {

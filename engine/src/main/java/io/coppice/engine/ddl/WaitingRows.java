@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * Writes the rows that wait in appenders, asynchronous inserts and spools, before a statement
@@ -114,12 +115,12 @@ public record WaitingRows(EngineResources resources, TableRegistry tables) {
   }
 
   /** As {@link #change}. The tables are left as a clean stop leaves them. */
-  void detach(Predicate<TableName> detached, Runnable statement) {
+  void detach(
+      Predicate<TableName> detached, Supplier<Stream<ManagedStorage>> open, Runnable statement) {
     change(
         detached,
         () -> {
-          tables.alreadyOpen().stream()
-              .filter(table -> detached.test(table.name()))
+          open.get()
               .toList()
               .forEach(table -> Cleanup.run("settle " + table.name().text(), table::settle));
           statement.run();

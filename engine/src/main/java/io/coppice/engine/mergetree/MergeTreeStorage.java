@@ -673,9 +673,15 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
 
   @Override
   void writePatches(boolean skipsDamaged) throws IOException {
-    if (!table.readOnly()) {
-      mutating.writePatches(skipsDamaged);
+    if (table.readOnly()) {
+      return;
     }
+    // Without its patches, a partition's other parts need no new version.
+    if (table.partSet().hasPatches() && !RowIds.areAsked(table)) {
+      mutating.writePatches(skipsDamaged, true);
+      cleaner.removePatches();
+    }
+    mutating.writePatches(skipsDamaged, false);
   }
 
   @Override

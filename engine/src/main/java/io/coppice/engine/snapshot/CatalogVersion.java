@@ -53,6 +53,12 @@ public record CatalogVersion(
     return find(name).map(TableVersion::storage);
   }
 
+  /** The table of a name, unless it is deferred and still closed. */
+  public Optional<ManagedStorage> ifOpen(TableName name) {
+    return Optional.ofNullable(opened.get(name))
+        .or(() -> routes.deferred(name).flatMap(DeferredTable::ifOpen));
+  }
+
   /** All tables that can be opened, by database and name. */
   public Map<TableName, ManagedStorage> tables() {
     if (routes.deferred().isEmpty()) {

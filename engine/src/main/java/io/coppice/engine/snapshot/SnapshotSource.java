@@ -4,7 +4,6 @@ import io.coppice.base.duty.Cancellation;
 import io.coppice.engine.catalog.CatalogLock;
 import io.coppice.engine.table.HeldTable;
 import io.coppice.engine.version.VersionStore;
-import io.coppice.engine.view.DeferredTable;
 import io.coppice.engine.view.ManagedStorage;
 import io.coppice.engine.view.Routes;
 import io.coppice.engine.view.TableVersion;
@@ -60,11 +59,7 @@ public final class SnapshotSource {
 
   private static Set<ManagedStorage> tables(CatalogVersion of, Collection<TableName> names) {
     return names.stream()
-        .flatMap(
-            name ->
-                Optional.ofNullable(of.opened().get(name))
-                    .or(() -> of.routes().deferred(name).flatMap(DeferredTable::ifOpen))
-                    .stream())
+        .flatMap(name -> of.ifOpen(name).stream())
         .collect(Collectors.toCollection(HashSet::new));
   }
 

@@ -1101,14 +1101,16 @@ public final class TableMutations {
    * Writes the present patches into their parts. Those that come meanwhile may be left.
    *
    * @param skipsDamaged whether a damaged part keeps its patches instead of causing an error
+   * @param onlyNamed whether the parts stay as they are whose rows no patch names
    */
-  public void writePatches(boolean skipsDamaged) throws IOException {
+  public void writePatches(boolean skipsDamaged, boolean onlyNamed) throws IOException {
     for (String partition : table.partSet().patchedPartitions()) {
-      writePatches(partition, skipsDamaged);
+      writePatches(partition, skipsDamaged, onlyNamed);
     }
   }
 
-  private void writePatches(String partition, boolean skipsDamaged) throws IOException {
+  private void writePatches(String partition, boolean skipsDamaged, boolean onlyNamed)
+      throws IOException {
     Set<PartName> damaged = new HashSet<>();
     int failures = 0;
     long last =
@@ -1124,7 +1126,7 @@ public final class TableMutations {
       for (Part active : table.partSet().activeIn(partition)) {
         PartName part = active.name();
         List<Part> patches = Patches.of(part, allPatches, Long.MAX_VALUE);
-        if (!patches.isEmpty()
+        if (patches.stream().anyMatch(patch -> !onlyNamed || Patches.isNeeded(patch, active))
             && part.dataVersion() < last
             && run.isEmpty()
             && !damaged.contains(part)) {
