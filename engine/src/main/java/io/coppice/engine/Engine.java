@@ -29,6 +29,8 @@ import io.coppice.engine.resources.DiskSpace;
 import io.coppice.engine.resources.EngineResources;
 import io.coppice.engine.runtime.ClassPreloading;
 import io.coppice.engine.runtime.ScratchDirectories;
+import io.coppice.engine.scan.ExpiringSnapshots;
+import io.coppice.engine.scan.ScanCatalog;
 import io.coppice.engine.scan.SharedRead;
 import io.coppice.engine.snapshot.SnapshotSource;
 import io.coppice.engine.storage.DiskInfo;
@@ -85,6 +87,7 @@ public final class Engine implements AutoCloseable {
   private final DatabaseStatements databases;
   private final TableStatements tables;
   private final WriteStatements writes;
+  private final ExpiringSnapshots scanSnapshots;
   private final Housekeeping housekeeping;
   private final Transactions transactions;
   private final DdlQueue ddl;
@@ -162,7 +165,8 @@ public final class Engine implements AutoCloseable {
       transactions =
           new Transactions(
               registry.context(), registry.snapshots(), waiting::flush, () -> access().state());
-      housekeeping = new Housekeeping(resources, registry, transactions);
+      scanSnapshots = new ExpiringSnapshots(config.time());
+      housekeeping = new Housekeeping(resources, registry, transactions, scanSnapshots);
       reconfiguration = new Reconfiguration(resources, registry);
       backups = new Backups(new EngineBackupHost(this, resources, registry));
       access = EngineAccess.of(resources, registry);
@@ -432,6 +436,20 @@ public final class Engine implements AutoCloseable {
   /** The open MergeTree tables, by database and name. */
   public List<Table> tables() {
     return storages().stream().flatMap(storage -> storage.table().stream()).toList();
+  }
+
+  /**
+   * The tables for a query engine's planned scans, and for snapshots of several tables. A snapshot
+   * that is not closed expires after an hour.
+   */
+  public ScanCatalog scanCatalog() {
+    return scanCatalog(Duration.ofHours(1));
+  }
+
+  /** The same with another lifetime of its snapshots. */
+  public ScanCatalog scanCatalog(Duration snapshotLifetime) {
+    requireOpen();
+    return scanSnapshots.catalog(registry.snapshots(), snapshotLifetime);
   }
 
   /** The open tables of all engines, by database and name. */

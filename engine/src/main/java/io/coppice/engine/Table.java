@@ -292,7 +292,7 @@ public final class Table {
    * thread or in another process. It can read FINAL.
    */
   public TableScan newScan() {
-    return TableScan.of(new OpenTableSource(storage.state()));
+    return TableScan.of(name(), new OpenTableSource(storage.state()));
   }
 
   /**

@@ -7,6 +7,7 @@ import io.coppice.engine.ReplicationConfig;
 import io.coppice.engine.Transactions;
 import io.coppice.engine.resources.EngineResources;
 import io.coppice.engine.runtime.Cleanup;
+import io.coppice.engine.scan.ExpiringSnapshots;
 import io.coppice.engine.scan.LinkedParts;
 import io.coppice.engine.view.ManagedStorage;
 import java.io.IOException;
@@ -15,7 +16,10 @@ import java.util.Optional;
 
 /** Deletes old parts and dropped tables once a second, and repeats failed steps. Thread-safe. */
 public record Housekeeping(
-    EngineResources resources, TableRegistry registry, Transactions transactions) {
+    EngineResources resources,
+    TableRegistry registry,
+    Transactions transactions,
+    ExpiringSnapshots snapshots) {
   private static final long CLEANING_MILLIS = 1000;
   private static final System.Logger LOG = System.getLogger(Engine.class.getName());
 
@@ -72,6 +76,7 @@ public record Housekeeping(
         .forEach(disk -> disk.localPath().ifPresent(LinkedParts::removeAbandoned));
     resources.config().path().ifPresent(any -> resources.space().check());
     transactions.failIdle();
+    snapshots.endExpired();
     finishCommits();
     registry.dropped().deleteDue();
     registry.lock().get().retryDrops();

@@ -74,8 +74,8 @@ public final class CommitRecords {
   private static final Pattern MUTATION = Pattern.compile("mutation_([0-9]{1,18})\\.txt");
   private static final System.Logger LOG = System.getLogger(CommitRecords.class.getName());
 
-  private final Disks disks;
   private final Disk disk;
+  private final Directories tables;
   private final boolean durable;
   private volatile boolean directoryMade;
 
@@ -83,8 +83,17 @@ public final class CommitRecords {
   private final Set<String> abandoned = ConcurrentHashMap.newKeySet();
 
   public CommitRecords(Disks disks, boolean durable) {
-    this.disks = disks;
-    this.disk = disks.home().root();
+    this(disks.home().root(), disks::everywhere, durable);
+  }
+
+  /** Gives the directory of a table, joined over its disks. */
+  public interface Directories {
+    Disk of(UUID table) throws IOException;
+  }
+
+  public CommitRecords(Disk disk, Directories tables, boolean durable) {
+    this.disk = disk;
+    this.tables = tables;
     this.durable = durable;
   }
 
@@ -307,7 +316,7 @@ public final class CommitRecords {
       }
       int waiting = 0;
       for (Listed part : parts) {
-        waiting += disks.everywhere(part.table()).exists(part.staged()) ? 1 : 0;
+        waiting += tables.of(part.table()).exists(part.staged()) ? 1 : 0;
       }
       if (waiting > 0 && waiting < parts.size()) {
         for (Listed part : parts) {
@@ -358,7 +367,7 @@ public final class CommitRecords {
       return;
     }
     List<PartName> there =
-        disks.everywhere(uuid).list("").stream()
+        tables.of(uuid).list("").stream()
             .flatMap(entry -> partName(entry.name()).stream())
             .toList();
     if (names.stream().allMatch(name -> there.stream().anyMatch(part -> part.covers(name)))) {
@@ -373,7 +382,7 @@ public final class CommitRecords {
     if (!disk.exists(Layout.store(listed.table()))) {
       return;
     }
-    Disk table = disks.everywhere(listed.table());
+    Disk table = tables.of(listed.table());
     PartName part = listed.written();
     String staged = listed.staged();
     if (table.exists(staged)) {

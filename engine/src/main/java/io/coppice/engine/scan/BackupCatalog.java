@@ -18,8 +18,11 @@ import io.coppice.parts.write.PartChange;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Pattern;
 
 /** The tables of one shard of a backup. A backup does not change, so a plan needs no lease. */
@@ -150,6 +153,19 @@ final class BackupCatalog extends ScanCatalog {
     };
   }
 
+  /** A backup never changes. */
+  @Override
+  ScanSnapshot take(Set<TableName> tables) throws IOException {
+    Map<TableName, ScanSource> sources = new HashMap<>();
+    try (BackupReader reader = open()) {
+      for (TableName name : tables) {
+        table(reader.disk(), name);
+        sources.put(name, source(name));
+      }
+    }
+    return new ScanSnapshot(sources, List.of());
+  }
+
   private ScanPlan planOf(Disk backup, TableName name, ScanSource.Planner planner)
       throws IOException {
     ScanSource.Described table = table(backup, name);
@@ -161,19 +177,21 @@ final class BackupCatalog extends ScanCatalog {
     }
     mutations.sort(Comparator.comparingLong(PendingMutation::number));
     PartLocation place = new PartLocation(Optional.of(location), data);
-    return plan(
-        table,
-        backup.within(data),
-        names(backup, data),
-        (part, loaded) ->
-            mutations.stream()
-                .filter(mutation -> mutation.concerns(part))
-                .flatMap(mutation -> mutation.parsed().stream())
-                .filter(
-                    command ->
-                        PartChange.serves(command) && concerns(command, part, table.definition()))
-                .toList(),
-        parts -> new ScanSource.Held(Optional.of(place), false, () -> {}),
-        planner);
+    Disk directory = backup.within(data);
+    return FixedSource.open(
+            table,
+            FixedSource.active(table, directory, names(backup, data)),
+            any -> directory,
+            (part, loaded) ->
+                mutations.stream()
+                    .filter(mutation -> mutation.concerns(part))
+                    .flatMap(mutation -> mutation.parsed().stream())
+                    .filter(
+                        command ->
+                            PartChange.serves(command)
+                                && concerns(command, part, table.definition()))
+                    .toList(),
+            parts -> new ScanSource.Held(Optional.of(place), false, () -> {}))
+        .plan(planner);
   }
 }

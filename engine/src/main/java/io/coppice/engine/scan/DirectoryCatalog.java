@@ -9,34 +9,34 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.TimeSource;
 import io.coppice.engine.catalog.Catalog;
 import io.coppice.engine.catalog.DatabaseEntry;
+import io.coppice.engine.catalog.Layout;
 import io.coppice.engine.catalog.Links;
 import io.coppice.engine.catalog.TableEntry;
+import io.coppice.engine.insert.CommitRecords;
 import io.coppice.engine.redo.RedoRecords;
-import io.coppice.engine.store.Mutations;
-import io.coppice.engine.store.ReplicaSchema;
 import io.coppice.language.setting.ChangeKeys;
-import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.TableName;
-import io.coppice.parts.name.PartName;
-import io.coppice.parts.scan.LoadedPart;
 import io.coppice.replicated.health.Watermark;
-import io.coppice.replicated.replica.SchemaHistory;
-import io.coppice.replicated.restore.RestorePhase;
 import io.coppice.replicated.transaction.StoredTransactions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.UUID;
-import java.util.function.BiFunction;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /**
- * The tables of a data directory that another process may be changing. A snapshot is what that
- * process would find after a restart. No lock is taken: the directory is looked at twice, and the
- * plan begins again if it has changed in between or a part goes before it is held.
+ * The tables of a data directory that another process may be changing. No lock is taken: the
+ * tables' directories are listed before and after the records of commits are read. The snapshot
+ * begins again if the lists differ, or if a part goes before it is held.
  */
 final class DirectoryCatalog extends ScanCatalog {
   private static final int MAX_ATTEMPTS = 200;
@@ -57,7 +57,7 @@ final class DirectoryCatalog extends ScanCatalog {
       throw EngineException.of(
           ErrorCode.FILE_DOESNT_EXIST, "%s is not a data directory: it has no metadata/", root);
     }
-    return Catalog.load(disk, Links.below(root), UUID::randomUUID, true);
+    return Catalog.load(disk, Links.below(root), UUID::randomUUID, true, any -> true);
   }
 
   @Override
@@ -66,21 +66,21 @@ final class DirectoryCatalog extends ScanCatalog {
   }
 
   @Override
-  public List<String> tables(String database) throws IOException {
+  ScanNames names() throws IOException {
     Catalog catalog = catalog();
-    catalog.requireDatabase(database);
-    return catalog.tables(database).stream()
-        .filter(table -> !table.detached())
-        .map(table -> table.name().table())
-        .toList();
+    List<String> databases = catalog.databases().stream().map(DatabaseEntry::name).toList();
+    return new ScanNames(
+        root.toString(),
+        databases,
+        databases.stream()
+            .flatMap(database -> catalog.tables(database).stream())
+            .filter(table -> !table.detached())
+            .toList());
   }
 
-  private TableEntry entry(TableName name) throws IOException {
-    Optional<TableEntry> entry = catalog().table(name).filter(table -> !table.detached());
-    if (entry.isEmpty()) {
-      throw unknownTable(name, root, tables(name.database().orElseThrow()));
-    }
-    return entry.get();
+  @Override
+  public List<String> tables(String database) throws IOException {
+    return names().tables(database);
   }
 
   @Override
@@ -88,66 +88,122 @@ final class DirectoryCatalog extends ScanCatalog {
     return new ScanSource() {
       @Override
       public Described describe() throws IOException {
-        return described(entry(name).create());
+        return described(names().holder(name).create());
       }
 
       @Override
       public ScanPlan plan(Planner planner) throws IOException {
-        for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
-          Optional<ScanPlan> plan = attempt(name, planner);
-          if (plan.isPresent()) {
-            return plan.get();
-          }
-          Cancellation.current().check();
-          TimeSource.system().pause(PAUSE);
-        }
-        throw EngineException.of(
-            ErrorCode.ABORTED,
-            "can't take a snapshot of table %s in %s: it keeps changing, or a crash has interrupted a change; try again, or open the directory with an engine first",
-            name.text(),
-            root);
+        return settled(Set.of(name), listed -> listed.get(name).open(leasing).plan(planner));
       }
     };
   }
 
-  /** Empty if the table has changed meanwhile. */
-  private Optional<ScanPlan> attempt(TableName name, ScanSource.Planner planner)
-      throws IOException {
-    TableEntry entry = entry(name);
-    ScanSource.Described table = described(entry.create());
-    TableDirectories listed = TableDirectories.list(root, entry);
-    Supplier<RedoRecords.Contents> log = RedoRecords.copy(disk);
-    Optional<List<String>> ofReplica =
-        replicated(table.create())
-            ? StoredTransactions.shown(
-                disk, entry.uuid(), Watermark.replicaOf(listed.joined()), listed.allNames())
-            : Optional.empty();
-    if (Catalog.changing(disk) || !listed.equals(TableDirectories.list(root, entry))) {
+  @Override
+  ScanSnapshot take(Set<TableName> tables) throws IOException {
+    return settled(
+        tables,
+        listed ->
+            taken(
+                owned -> {
+                  Map<TableName, ScanSource> held = new HashMap<>();
+                  for (TableName name : tables) {
+                    held.put(name, listed.get(name).hold(leasing, owned));
+                  }
+                  return held;
+                }));
+  }
+
+  /** Holds the parts that it needs, or fails if one has gone. */
+  private interface Use<T> {
+    T of(Map<TableName, ListedTable> tables) throws IOException;
+  }
+
+  private <T> T settled(Set<TableName> tables, Use<T> use) throws IOException {
+    for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+      Optional<T> result = attempt(tables, use);
+      if (result.isPresent()) {
+        return result.get();
+      }
+      Cancellation.current().check();
+      TimeSource.system().pause(PAUSE);
+    }
+    throw EngineException.of(
+        ErrorCode.ABORTED,
+        "can't take a snapshot of table %s in %s: it keeps changing, or a crash has interrupted a change; try again, or open the directory with an engine first",
+        tables.stream().map(TableName::text).sorted().collect(Collectors.joining(", ")),
+        root);
+  }
+
+  private Map<TableName, TableEntry> entries(Set<TableName> tables) throws IOException {
+    ScanNames names = names();
+    return tables.stream().collect(Collectors.toMap(name -> name, names::holder));
+  }
+
+  private Map<UUID, TableDirectories> list(Map<TableName, TableEntry> entries) throws IOException {
+    Map<UUID, TableDirectories> listed = new HashMap<>();
+    for (TableEntry entry : entries.values()) {
+      listed.put(entry.uuid(), TableDirectories.list(root, entry));
+    }
+    return listed;
+  }
+
+  /** Empty if a table has changed meanwhile. */
+  private <T> Optional<T> attempt(Set<TableName> tables, Use<T> use) throws IOException {
+    Map<TableName, TableEntry> entries = entries(tables);
+    Map<UUID, TableDirectories> listed = list(entries);
+    Supplier<RedoRecords.Contents> copied = RedoRecords.copy(disk);
+    Map<UUID, Optional<List<String>>> committed = committed(entries, listed);
+    if (Catalog.changing(disk) || !listed.equals(list(entries))) {
       return Optional.empty();
     }
-    TableDirectories found = listed.with(log.get());
-    Disk directory = found.joined();
-    Optional<List<String>> shown =
-        replicated(table.create()) ? ofReplica : Optional.of(found.allNames());
+    RedoRecords.Contents log = copied.get();
     try {
-      BiFunction<PartName, LoadedPart, List<Alter.Command>> changes = changes(table, directory);
-      if (Catalog.changing(disk) || !entry.equals(entry(name))) {
-        return Optional.empty();
+      Map<TableName, ListedTable> found = new HashMap<>();
+      for (TableName name : tables) {
+        TableEntry entry = entries.get(name);
+        TableDirectories directories = listed.get(entry.uuid()).with(log);
+        Set<String> shown = new TreeSet<>(directories.logged().keySet());
+        shown.addAll(committed.get(entry.uuid()).orElseThrow(() -> behind(name)));
+        found.put(
+            name, ListedTable.read(described(entry.create()), directories, List.copyOf(shown)));
       }
-      return Optional.of(
-          plan(
-              table,
-              directory,
-              shown.orElseThrow(() -> behind(name)),
-              changes,
-              parts -> found.hold(parts, leasing),
-              planner));
+      return Catalog.changing(disk) || !entries.equals(entries(tables))
+          ? Optional.empty()
+          : Optional.of(use.of(found));
     } catch (IOException | EngineException e) {
-      if (TableDirectories.list(root, entry).keeps(found)) {
+      Map<UUID, TableDirectories> now = list(entries);
+      if (listed.keySet().stream().allMatch(table -> now.get(table).keeps(listed.get(table)))) {
         throw e;
       }
       return Optional.empty();
     }
+  }
+
+  /** The entries of each table without those of unfinished commits; empty if rows are missing. */
+  private Map<UUID, Optional<List<String>>> committed(
+      Map<TableName, TableEntry> entries, Map<UUID, TableDirectories> listed) throws IOException {
+    Set<String> unfinished =
+        new CommitRecords(
+                disk,
+                table ->
+                    listed.containsKey(table)
+                        ? listed.get(table).joined()
+                        : disk.within(Layout.store(table)),
+                false)
+            .halfCommitted()
+            .parts();
+    Map<UUID, Optional<List<String>>> committed = new HashMap<>();
+    for (TableEntry entry : entries.values()) {
+      TableDirectories own = listed.get(entry.uuid());
+      List<String> all = new ArrayList<>(own.allNames());
+      all.removeIf(name -> unfinished.contains(own.store() + "/" + name));
+      committed.put(
+          entry.uuid(),
+          replicated(entry.create())
+              ? StoredTransactions.shown(disk, entry.uuid(), Watermark.replicaOf(own.joined()), all)
+              : Optional.of(all));
+    }
+    return committed;
   }
 
   private static EngineException behind(TableName name) {
@@ -158,21 +214,15 @@ final class DirectoryCatalog extends ScanCatalog {
         ChangeKeys.COPPICE_ALLOW_PARTIAL_TRANSACTIONS);
   }
 
-  private static BiFunction<PartName, LoadedPart, List<Alter.Command>> changes(
-      ScanSource.Described table, Disk directory) throws IOException {
-    if (!replicated(table.create())) {
-      Mutations mutations =
-          Mutations.read(directory, (command, part) -> concerns(command, part, table.definition()));
-      return (name, part) -> mutations.toRead(name);
-    }
-    if (RestorePhase.read(directory).hidesRows()) {
-      throw EngineException.of(
-          ErrorCode.TABLE_IS_READ_ONLY,
-          "can't read table %s: SYSTEM RESTORE REPLICA is unfinished, so rows are missing",
-          table.create().name().text());
-    }
-    ReplicaSchema schema =
-        new ReplicaSchema(table.create(), table.definition(), SchemaHistory.read(directory));
-    return (name, part) -> schema.changes(part);
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof DirectoryCatalog that
+        && root.equals(that.root)
+        && leasing == that.leasing;
+  }
+
+  @Override
+  public int hashCode() {
+    return root.hashCode();
   }
 }

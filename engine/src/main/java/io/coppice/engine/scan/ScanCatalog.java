@@ -1,11 +1,11 @@
 package io.coppice.engine.scan;
 
 import io.coppice.backup.store.S3Endpoint;
-import io.coppice.base.disk.Disk;
+import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import io.coppice.base.time.TimeSource;
 import io.coppice.coordination.Ensemble;
+import io.coppice.engine.catalog.Catalog;
 import io.coppice.engine.store.PartitionIds;
 import io.coppice.engine.store.Patches;
 import io.coppice.language.expression.Literal;
@@ -14,38 +14,33 @@ import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.BackupLocation;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.TableName;
-import io.coppice.parts.compress.Decompressor;
-import io.coppice.parts.format.FormatVersionFile;
 import io.coppice.parts.name.PartName;
-import io.coppice.parts.scan.LoadedPart;
-import io.coppice.parts.scan.MarkCache;
-import io.coppice.parts.scan.SharedContents;
-import io.coppice.parts.set.ActiveParts;
-import io.coppice.parts.set.DroppedParts;
-import io.coppice.parts.set.PartSetSettings;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableSettings.Profile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.function.BiFunction;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.RootAllocator;
 
 /**
  * The MergeTree tables of a data directory, a backup or a bucket, for planned scans without an
- * engine.
+ * engine. {@code Engine.scanCatalog()} has those of an open engine.
  *
  * <pre>{@code
  * TableScan scan = ScanCatalog.ofDirectory(path).newScan("default", "events");
  * }</pre>
  *
- * <p>Thread-safe. It holds nothing open: each call reads the files again.
+ * <p>Thread-safe. It holds nothing open: each call reads the files again. Catalogs of one directory
+ * or engine are equal if they hold their parts in the same way.
  */
-public abstract sealed class ScanCatalog permits DirectoryCatalog, BackupCatalog, SharedCatalog {
+public abstract sealed class ScanCatalog
+    permits DirectoryCatalog, BackupCatalog, SharedCatalog, EngineCatalog {
   ScanCatalog() {}
 
   /**
@@ -114,15 +109,72 @@ public abstract sealed class ScanCatalog permits DirectoryCatalog, BackupCatalog
   public abstract List<String> tables(String database) throws IOException;
 
   /**
-   * Begins a scan of a table.
+   * The names of a database's materialized views whose rows are in a MergeTree table, sorted. A
+   * scan of such a view reads that table. Backups and buckets list none.
+   *
+   * @throws EngineException UNKNOWN_DATABASE
+   */
+  public final List<String> views(String database) throws IOException {
+    return names().views(database);
+  }
+
+  /**
+   * The names of a database's other views and tables, sorted. A scan of one fails, and says why.
+   *
+   * @throws EngineException UNKNOWN_DATABASE
+   */
+  public final List<String> unscannable(String database) throws IOException {
+    return names().others(database);
+  }
+
+  ScanNames names() throws IOException {
+    return new ScanNames("", databases(), List.of());
+  }
+
+  /**
+   * Begins a scan of a table or a materialized view. Each plan of it takes its own snapshot.
    *
    * @throws EngineException UNKNOWN_DATABASE; UNKNOWN_TABLE
    */
   public final TableScan newScan(String database, String table) {
-    return TableScan.of(source(TableName.of(database, table)));
+    TableName name = TableName.of(database, table);
+    return TableScan.of(name, source(name));
   }
 
   abstract ScanSource source(TableName table);
+
+  /**
+   * Takes a snapshot of several tables or materialized views, which the caller closes. A name
+   * without a database is in {@code default}.
+   *
+   * @throws EngineException UNKNOWN_DATABASE; UNKNOWN_TABLE; ABORTED if another process changes
+   *     them too quickly
+   */
+  public final ScanSnapshot snapshot(Collection<TableName> tables) throws IOException {
+    return take(
+        tables.stream().map(name -> name.in(Catalog.DEFAULT_DATABASE)).collect(Collectors.toSet()));
+  }
+
+  abstract ScanSnapshot take(Set<TableName> tables) throws IOException;
+
+  /** Holds the tables of a snapshot, and adds what has to be closed after it to a list. */
+  interface Holding {
+    Map<TableName, ScanSource> hold(List<AutoCloseable> owned) throws IOException;
+  }
+
+  static ScanSnapshot taken(Holding holding) throws IOException {
+    List<AutoCloseable> owned = new ArrayList<>();
+    boolean taken = false;
+    try {
+      ScanSnapshot snapshot = new ScanSnapshot(holding.hold(owned), owned);
+      taken = true;
+      return snapshot;
+    } finally {
+      if (!taken) {
+        Closing.all(owned);
+      }
+    }
+  }
 
   static EngineException unknownTable(TableName name, Object place, List<String> there) {
     return EngineException.of(
@@ -144,35 +196,6 @@ public abstract sealed class ScanCatalog permits DirectoryCatalog, BackupCatalog
 
   static boolean replicated(CreateTable create) {
     return create.engine().orElseThrow().name().startsWith("Replicated");
-  }
-
-  /** Opens the active parts among some directories, and gives a planner their snapshot. */
-  static ScanPlan plan(
-      ScanSource.Described table,
-      Disk directory,
-      List<String> names,
-      BiFunction<PartName, LoadedPart, List<Alter.Command>> changes,
-      ScanSource.Holder holder,
-      ScanSource.Planner planner)
-      throws IOException {
-    PartSetSettings settings = PartSetSettings.of(table.definition());
-    Optional<FormatVersionFile> format = Optional.of(settings.formatVersion());
-    try (BufferAllocator allocator = new RootAllocator();
-        Decompressor decompressor = new Decompressor(allocator)) {
-      SharedContents shared = new SharedContents();
-      List<ScanSource.StoredPart> parts = new ArrayList<>();
-      List<String> counted = DroppedParts.without(DroppedParts.read(directory, names), names);
-      for (String part : ActiveParts.of(counted, format).active()) {
-        PartName name = ActiveParts.name(part, format).orElseThrow();
-        LoadedPart loaded =
-            LoadedPart.open(directory.within(part), part, settings.hints(), decompressor, shared);
-        parts.add(new ScanSource.StoredPart(name, loaded, changes.apply(name, loaded)));
-      }
-      MarkCache marks = new MarkCache(Split.MARK_CACHE_BYTES);
-      return planner.plan(
-          new ScanSource.Snapshot(
-              table, parts, TimeSource.system(), Map.of(), marks, allocator, holder));
-    }
   }
 
   /**

@@ -1,6 +1,7 @@
 package io.coppice.engine.scan;
 
 import io.coppice.base.check.Internal;
+import io.coppice.base.error.Closing;
 import io.coppice.base.object.ObjectDisk;
 import io.coppice.base.time.TimeSource;
 import io.coppice.engine.redo.MemoryDirectory;
@@ -63,7 +64,13 @@ public interface ScanSource {
       Map<String, GraphiteRollup> rollups,
       MarkCache marks,
       BufferAllocator allocator,
-      Holder holder) {}
+      Holder holder) {
+    /** The same for a plan that closes something more in the end. */
+    Snapshot releasing(AutoCloseable more) {
+      return new Snapshot(
+          table, parts, time, rollups, marks, allocator, some -> holder.hold(some).and(more));
+    }
+  }
 
   /** Keeps parts from being deleted. */
   @FunctionalInterface
@@ -137,6 +144,10 @@ public interface ScanSource {
     /** The same, with the files of parts that are in the redo log and maybe not on the disk. */
     public Held carrying(Map<String, MemoryDirectory> parts) {
       return new Held(location.map(all -> all.carrying(parts)), unreachable, loaded, lease);
+    }
+
+    private Held and(AutoCloseable more) {
+      return new Held(location, unreachable, loaded, () -> Closing.all(List.of(lease, more)));
     }
 
     /** Where another process finds some parts; empty if it cannot find all of them. */

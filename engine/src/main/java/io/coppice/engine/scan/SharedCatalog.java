@@ -15,14 +15,17 @@ import io.coppice.replicated.replica.TablePaths;
 import io.coppice.replicated.table.SharedSnapshot;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 
 /** Tables whose replicas share a bucket, read from ZooKeeper and that bucket alone. */
 final class SharedCatalog extends ScanCatalog {
   private static final String DATABASE = "default";
+  private static final int MAX_ATTEMPTS = 200;
   private static final Pattern PATH = Pattern.compile("(/(?!\\.\\.?(/|$))[^/\\p{Cc}]+)+");
 
   /** Gives a session, and adds what has to be closed after it to a list. */
@@ -81,13 +84,18 @@ final class SharedCatalog extends ScanCatalog {
     return List.copyOf(tables.keySet());
   }
 
-  @Override
-  ScanSource source(TableName name) {
+  private TablePaths paths(TableName name) {
     List<String> names = tables(name.database().orElseThrow());
     TablePaths paths = tables.get(name.table());
     if (paths == null) {
       throw unknownTable(name, "the catalog of " + bucket, names);
     }
+    return paths;
+  }
+
+  @Override
+  ScanSource source(TableName name) {
+    TablePaths paths = paths(name);
     return new ScanSource() {
       @Override
       public Described describe() throws IOException {
@@ -101,22 +109,50 @@ final class SharedCatalog extends ScanCatalog {
 
       @Override
       public ScanPlan plan(Planner planner) throws IOException {
-        List<AutoCloseable> owned = new ArrayList<>();
-        boolean planned = false;
-        try {
-          ObjectStore store = Buckets.open(bucket);
-          owned.add(store);
-          SharedRead read = SharedRead.open(sessions.open(owned), paths, name, store);
-          owned.add(0, read);
-          ScanPlan plan = read.plan(planner, () -> Closing.all(owned));
-          planned = true;
-          return plan;
-        } finally {
-          if (!planned) {
-            Closing.all(owned);
-          }
+        try (ScanSnapshot snapshot = take(Set.of(name))) {
+          return snapshot.source(name).plan(planner);
         }
       }
     };
+  }
+
+  @Override
+  ScanSnapshot take(Set<TableName> names) throws IOException {
+    names.forEach(this::paths);
+    return taken(
+        owned -> {
+          ObjectStore store = Buckets.open(bucket);
+          owned.add(store);
+          Map<TableName, ScanSource> sources = new HashMap<>();
+          for (Map.Entry<TableName, SharedSnapshot> table :
+              together(sessions.open(owned), names, owned).entrySet()) {
+            sources.put(
+                table.getKey(), SharedRead.of(table.getValue(), table.getKey(), store).source());
+          }
+          return sources;
+        });
+  }
+
+  /** If a second look finds the same parts in each table, all have had them at one moment. */
+  private Map<TableName, SharedSnapshot> together(
+      Coordinator session, Set<TableName> names, List<AutoCloseable> owned) {
+    Map<TableName, SharedSnapshot> taken = new HashMap<>();
+    owned.add(0, () -> taken.values().forEach(SharedSnapshot::close));
+    for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+      boolean same = true;
+      for (TableName name : names) {
+        SharedSnapshot now = SharedSnapshot.take(session, paths(name));
+        try (SharedSnapshot before = taken.put(name, now)) {
+          same &= before != null && before.manifests().equals(now.manifests());
+        }
+      }
+      if (same || names.size() == 1) {
+        return taken;
+      }
+    }
+    throw EngineException.of(
+        ErrorCode.ABORTED,
+        "can't take a snapshot of the shared tables %s: they keep changing; try again",
+        names.stream().map(TableName::text).sorted().toList());
   }
 }

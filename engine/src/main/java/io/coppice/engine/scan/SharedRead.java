@@ -6,7 +6,6 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.object.ObjectFiles;
 import io.coppice.base.object.ObjectStore;
 import io.coppice.base.object.ParallelRequests;
-import io.coppice.base.time.TimeSource;
 import io.coppice.coordination.Coordinator;
 import io.coppice.engine.store.ReplicaSchema;
 import io.coppice.language.expression.Literal;
@@ -89,17 +88,23 @@ public final class SharedRead implements AutoCloseable {
       Coordinator session, TablePaths paths, TableName name, ObjectStore store) throws IOException {
     SharedSnapshot snapshot = SharedSnapshot.take(session, paths);
     try {
-      return new SharedRead(
-          described(snapshot.create(), name),
-          snapshot.history(),
-          snapshot.manifests(),
-          store,
-          Buckets.ADVICE,
-          snapshot::close);
+      return of(snapshot, name, store);
     } catch (IOException | RuntimeException | Error e) {
       snapshot.close();
       throw e;
     }
+  }
+
+  /** Opens the parts of a snapshot. Closing the result closes that. */
+  static SharedRead of(SharedSnapshot snapshot, TableName name, ObjectStore store)
+      throws IOException {
+    return new SharedRead(
+        described(snapshot.create(), name),
+        snapshot.history(),
+        snapshot.manifests(),
+        store,
+        Buckets.ADVICE,
+        snapshot::close);
   }
 
   /** As {@link #open}, without ZooKeeper and so without a lease. See {@link SharedLocation}. */
@@ -139,20 +144,11 @@ public final class SharedRead implements AutoCloseable {
     return marks;
   }
 
-  /** Plans a scan, which closes {@code lease} in the end. */
-  ScanPlan plan(ScanSource.Planner planner, AutoCloseable lease) throws IOException {
+  /** The parts for scans, whose plans hold nothing themselves. */
+  ScanSource source() {
     PartLocation location = new PartLocation(Optional.empty(), "", Map.of(), places);
-    try (BufferAllocator allocator = new RootAllocator()) {
-      return planner.plan(
-          new ScanSource.Snapshot(
-              table,
-              stored,
-              TimeSource.system(),
-              Map.of(),
-              marks,
-              allocator,
-              parts -> new ScanSource.Held(Optional.of(location), true, lease)));
-    }
+    return new FixedSource(
+        table, stored, marks, any -> new ScanSource.Held(Optional.of(location), true, () -> {}));
   }
 
   @Override

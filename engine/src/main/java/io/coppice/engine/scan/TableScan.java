@@ -7,6 +7,7 @@ import io.coppice.base.error.IoFailures;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.TableName;
 import io.coppice.merge.run.FinalRead;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.scan.Scan;
@@ -41,6 +42,7 @@ public final class TableScan {
   /** The size of a split unless another is chosen. */
   public static final long DEFAULT_SPLIT_BYTES = 128L << 20;
 
+  private final TableName name;
   private final ScanSource source;
   private final ScanSource.Described table;
   private final Options options;
@@ -70,7 +72,9 @@ public final class TableScan {
     }
   }
 
-  private TableScan(ScanSource source, ScanSource.Described table, Options options) {
+  private TableScan(
+      TableName name, ScanSource source, ScanSource.Described table, Options options) {
+    this.name = name;
     this.source = source;
     this.table = table;
     this.options = options;
@@ -78,7 +82,7 @@ public final class TableScan {
 
   /** Use {@code Table.newScan()} or {@link ScanCatalog#newScan}. */
   @Internal
-  public static TableScan of(ScanSource source) {
+  public static TableScan of(TableName name, ScanSource source) {
     ScanSource.Described table;
     try {
       table = source.describe();
@@ -94,13 +98,36 @@ public final class TableScan {
             .filter(column -> column.defaultKind() == DefaultKind.DEFAULT)
             .map(ColumnDefinition::name)
             .toList();
-    return new TableScan(source, table, options);
+    return new TableScan(name, source, table, options);
   }
 
   private TableScan with(Consumer<Options> change) {
     Options changed = options.copy();
     change.accept(changed);
-    return new TableScan(source, table, changed);
+    return new TableScan(name, source, table, changed);
+  }
+
+  /** The table or materialized view that the scan was begun for, with its database. */
+  public TableName name() {
+    return name;
+  }
+
+  /**
+   * The same scan of the rows that a snapshot has under its {@link #name}. So a query can be
+   * prepared before its snapshot is taken.
+   *
+   * @throws EngineException UNKNOWN_TABLE if the snapshot was not taken of this table
+   */
+  public TableScan in(ScanSnapshot snapshot) {
+    return new TableScan(name, snapshot.source(name), table, options);
+  }
+
+  /**
+   * The same scan in another catalog of its table. So estimates can be planned without a lease, and
+   * the rows with one.
+   */
+  public TableScan in(ScanCatalog catalog) {
+    return new TableScan(name, catalog.source(name), table, options);
   }
 
   /** The table's columns, keys and settings, as they were when the scan was begun. */
@@ -128,7 +155,7 @@ public final class TableScan {
    * @throws EngineException THERE_IS_NO_COLUMN; DUPLICATE_COLUMN
    */
   public TableScan select(List<String> columns) {
-    columns.forEach(name -> ScanSpec.column(definition(), name));
+    columns.forEach(column -> ScanSpec.column(definition(), column));
     if (Set.copyOf(columns).size() < columns.size()) {
       throw EngineException.of(
           ErrorCode.DUPLICATE_COLUMN, "a scan selects a column twice: %s", columns);
@@ -257,14 +284,14 @@ public final class TableScan {
   }
 
   private void requireUnchanged(TableDefinition now, Set<String> columns) {
-    for (String name : columns) {
-      if (!now.column(name)
+    for (String column : columns) {
+      if (!now.column(column)
           .map(ColumnDefinition::type)
-          .equals(definition().column(name).map(ColumnDefinition::type))) {
+          .equals(definition().column(column).map(ColumnDefinition::type))) {
         throw EngineException.of(
             ErrorCode.ABORTED,
             "column %s of table %s was altered since this scan was created; create a new scan",
-            name,
+            column,
             create().name().text());
       }
     }

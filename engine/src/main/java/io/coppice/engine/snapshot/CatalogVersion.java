@@ -5,6 +5,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.catalog.Catalog;
 import io.coppice.engine.catalog.DatabaseEntry;
 import io.coppice.engine.catalog.NameIndex;
+import io.coppice.engine.catalog.TableEntry;
 import io.coppice.engine.catalog.Unserved;
 import io.coppice.engine.view.DeferredTable;
 import io.coppice.engine.view.ManagedStorage;
@@ -70,6 +71,14 @@ public record CatalogVersion(
       table.open().ifPresent(version -> all.put(table.name(), version.storage()));
     }
     return Collections.unmodifiableMap(all);
+  }
+
+  /** The definitions of the tables and views. No table is opened for them. */
+  public List<TableEntry> entries() {
+    return Stream.concat(
+            opened.keySet().stream().flatMap(name -> find(name).stream()).map(TableVersion::entry),
+            routes.deferred().stream().map(DeferredTable::entry))
+        .toList();
   }
 
   /** The databases and tables that are not available. */

@@ -34,7 +34,7 @@ public record OpenTableSource(TableState table) implements ScanSource {
     HeldTable held = table.publisher().hold(false);
     boolean planned = false;
     try {
-      ScanPlan plan = planner.plan(snapshot(held));
+      ScanPlan plan = planner.plan(snapshot(held, held));
       planned = true;
       return plan;
     } finally {
@@ -44,7 +44,22 @@ public record OpenTableSource(TableState table) implements ScanSource {
     }
   }
 
-  private Snapshot snapshot(HeldTable held) {
+  /** The source of rows that the caller holds for as long as they are scanned. */
+  public ScanSource at(HeldTable held) {
+    return new ScanSource() {
+      @Override
+      public Described describe() {
+        return described(held.schema());
+      }
+
+      @Override
+      public ScanPlan plan(Planner planner) throws IOException {
+        return planner.plan(snapshot(held, () -> {}));
+      }
+    };
+  }
+
+  private Snapshot snapshot(HeldTable held, AutoCloseable lease) {
     held.requireComplete();
     TableState.Present present = held.schema();
     List<StoredPart> parts = new ArrayList<>();
@@ -80,7 +95,7 @@ public record OpenTableSource(TableState table) implements ScanSource {
         config.graphiteRollups(),
         table.resources().marks(),
         table.allocator(),
-        chosen -> Held.inPlace(directory, elsewhere, inS3, held).carrying(logged(chosen)));
+        chosen -> Held.inPlace(directory, elsewhere, inS3, lease).carrying(logged(chosen)));
   }
 
   private Map<String, MemoryDirectory> logged(Set<String> parts) {
