@@ -29,12 +29,12 @@ final class CoppicePrepare extends CalcitePrepareImpl {
     return new Preparing(this, context, catalog, prefer, cluster);
   }
 
-  /** The statement checks its parameters at each execution. */
+  /** The statement checks its parameters at each execution, and closes its snapshots. */
   @Override
   public <T> CalciteSignature<T> prepareSql(
       Context context, Query<T> query, Type elementType, long maxRowCount) {
     CalciteSignature<T> plain = super.prepareSql(context, query, elementType, maxRowCount);
-    if (plain.parameters.isEmpty()) {
+    if (plain.statementType == Meta.StatementType.OTHER_DDL) {
       return plain;
     }
     return new CalciteSignature<>(
@@ -49,7 +49,10 @@ final class CoppicePrepare extends CalcitePrepareImpl {
         maxRowCount,
         values -> {
           Parameters.check(plain.parameters, values);
-          return plain.enumerable(values);
+          return new ReleasingRows<>(
+              () -> plain.enumerable(values),
+              values,
+              plain.statementType == Meta.StatementType.IS_DML);
         },
         plain.statementType);
   }
@@ -94,7 +97,7 @@ final class CoppicePrepare extends CalcitePrepareImpl {
 
         @Override
         public Bindable<Object> getBindable(Meta.CursorFactory cursors) {
-          return scan::rows;
+          return context -> scan.rows(new StatementScans(), context);
         }
 
         @Override

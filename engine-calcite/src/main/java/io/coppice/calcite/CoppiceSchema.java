@@ -4,15 +4,17 @@ import io.coppice.engine.Engine;
 import io.coppice.engine.scan.ScanCatalog;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.apache.calcite.schema.Table;
 import org.apache.calcite.schema.impl.AbstractSchema;
 
 /**
- * The MergeTree tables of one Coppice database as a Calcite schema. Each statement sees the tables
- * and columns of its moment.
+ * The MergeTree tables and materialized views of one Coppice database as a Calcite schema. Each
+ * statement sees the tables and columns of its moment.
  *
  * <pre>{@code
  * connection.unwrap(CalciteConnection.class).getRootSchema().add("shop", CoppiceSchema.of(engine, "default"));
@@ -31,7 +33,9 @@ public final class CoppiceSchema extends AbstractSchema {
 
   /** A database of an engine, which stays the caller's to close. It allows INSERT. */
   public static CoppiceSchema of(Engine engine, String database) {
-    return new CoppiceSchema(new EngineDatabase(engine, database), false);
+    CoppiceSchema schema = new CoppiceSchema(new EngineDatabase(engine, database), false);
+    schema.getTableMap(); // an unknown database fails now, not in the first query
+    return schema;
   }
 
   /** A database of a data directory or a backup, read-only. */
@@ -48,9 +52,9 @@ public final class CoppiceSchema extends AbstractSchema {
   protected Map<String, Table> getTableMap() {
     Map<String, Table> tables = new LinkedHashMap<>();
     try {
-      database
-          .tables()
-          .forEach(name -> tables.put(name, new CoppiceTable(database, name, finalRows)));
+      List<String> names = new ArrayList<>(database.catalog().tables(database.name()));
+      names.addAll(database.catalog().views(database.name()));
+      names.forEach(name -> tables.put(name, new CoppiceTable(database, name, finalRows)));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

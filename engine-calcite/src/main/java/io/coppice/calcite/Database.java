@@ -1,16 +1,21 @@
 package io.coppice.calcite;
 
+import io.coppice.engine.scan.ScanCatalog;
 import io.coppice.engine.scan.TableScan;
 import java.io.IOException;
-import java.util.List;
 import org.apache.arrow.memory.BufferAllocator;
 
 /** The MergeTree tables behind a schema. Thread-safe. */
 interface Database {
-  List<String> tables() throws IOException;
+  /** Equal for the databases of one engine or directory. */
+  ScanCatalog catalog();
+
+  String name();
 
   /** A scan whose plans are read. */
-  TableScan scan(String table);
+  default TableScan scan(String table) {
+    return catalog().newScan(name(), table);
+  }
 
   /** A scan whose plans only give estimates, so they need no lease. */
   default TableScan estimate(String table) {

@@ -1,33 +1,20 @@
 package io.coppice.calcite;
 
 import io.coppice.engine.Engine;
-import io.coppice.engine.catalog.Catalog;
-import io.coppice.engine.scan.TableScan;
+import io.coppice.engine.scan.ScanCatalog;
 import io.coppice.language.statement.TableName;
 import java.io.IOException;
-import java.util.List;
+import java.time.Duration;
 import org.apache.arrow.memory.BufferAllocator;
 
 /** A database of an engine that the application has open. */
 record EngineDatabase(Engine engine, String name) implements Database {
-  EngineDatabase {
-    if (!engine.databases().contains(name)) {
-      throw Catalog.unknownDatabase(name, engine.databases());
-    }
-  }
+  /** A statement that runs longer fails when it begins another scan. */
+  private static final Duration SNAPSHOT_LIFETIME = Duration.ofDays(1);
 
   @Override
-  public List<String> tables() {
-    return engine.tables().stream()
-        .map(table -> table.name())
-        .filter(table -> table.database().orElseThrow().equals(name))
-        .map(TableName::table)
-        .toList();
-  }
-
-  @Override
-  public TableScan scan(String table) {
-    return engine.table(TableName.of(name, table)).newScan();
+  public ScanCatalog catalog() {
+    return engine.scanCatalog(SNAPSHOT_LIFETIME);
   }
 
   @Override

@@ -8,7 +8,6 @@ import io.coppice.engine.scan.ScanCatalog;
 import io.coppice.engine.scan.TableScan;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -26,16 +25,6 @@ record FileDatabase(ScanCatalog catalog, ScanCatalog unleased, String name, Opti
     implements Database {
   /** A directory has one writer, so the INSERTs of this JVM take turns. */
   private static final Map<Path, Object> TURNS = new ConcurrentHashMap<>();
-
-  @Override
-  public List<String> tables() throws IOException {
-    return catalog.tables(name);
-  }
-
-  @Override
-  public TableScan scan(String table) {
-    return catalog.newScan(name, table);
-  }
 
   @Override
   public TableScan estimate(String table) {

@@ -19,11 +19,12 @@ import org.apache.calcite.rel.type.RelDataTypeFactory;
 import org.apache.calcite.runtime.FlatLists;
 
 /**
- * The rows of one snapshot: arrays, or bare values if there is one column. The snapshot is taken
- * for the first row, and released after the last one or a failure. Confined to one thread.
+ * The rows of one scan: arrays, or bare values if there is one column. It is planned for the first
+ * row, and released after the last one or a failure. Confined to one thread.
  */
 final class ScanEnumerator implements Enumerator<Object> {
   private final ScanRequest request;
+  private final StatementScans statement;
   private final DataContext context;
   private final TypeMapping[] mappings;
   private final AtomicBoolean cancelled;
@@ -32,8 +33,13 @@ final class ScanEnumerator implements Enumerator<Object> {
   private Object current;
   private boolean ended;
 
-  ScanEnumerator(ScanRequest request, RelDataTypeFactory types, DataContext context) {
+  ScanEnumerator(
+      ScanRequest request,
+      StatementScans statement,
+      RelDataTypeFactory types,
+      DataContext context) {
     this.request = request;
+    this.statement = statement;
     this.context = context;
     this.mappings =
         request.columns().stream()
@@ -72,7 +78,10 @@ final class ScanEnumerator implements Enumerator<Object> {
   }
 
   private ScanPlan plan() throws IOException {
-    return own(request.toScan(context).plan());
+    return own(
+        statement
+            .bind(request.toScan(context), request.table().database().catalog(), context)
+            .plan());
   }
 
   private BatchStream open(ScanPlan plan) {

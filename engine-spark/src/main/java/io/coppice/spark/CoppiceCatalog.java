@@ -7,9 +7,9 @@ import io.coppice.engine.scan.TableScan;
 import io.coppice.language.statement.TableName;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.apache.spark.sql.catalyst.analysis.NoSuchNamespaceException;
 import org.apache.spark.sql.catalyst.analysis.NoSuchTableException;
@@ -20,6 +20,7 @@ import org.apache.spark.sql.connector.catalog.Table;
 import org.apache.spark.sql.connector.catalog.TableCatalog;
 import org.apache.spark.sql.connector.catalog.TableChange;
 import org.apache.spark.sql.connector.catalog.TableInfo;
+import org.apache.spark.sql.internal.SQLConf;
 import org.apache.spark.sql.util.CaseInsensitiveStringMap;
 
 /**
@@ -77,7 +78,39 @@ public final class CoppiceCatalog implements TableCatalog, SupportsNamespaces {
 
   @Override
   public boolean namespaceExists(String[] namespace) {
-    return Stream.of(listNamespaces()).anyMatch(one -> Arrays.equals(one, namespace));
+    return database(namespace).isPresent();
+  }
+
+  private Optional<String> database(String[] namespace) {
+    return namespace.length == 1
+        ? spelled(namespace[0], Stream.of(listNamespaces()).map(one -> one[0]).toList())
+        : Optional.empty();
+  }
+
+  /** The same name, or else the only one in another case, unless Spark is told to mind case. */
+  private static Optional<String> spelled(String written, List<String> names) {
+    boolean exact = names.contains(written) || SQLConf.get().caseSensitiveAnalysis();
+    List<String> found =
+        names.stream().filter(exact ? written::equals : written::equalsIgnoreCase).toList();
+    return found.size() == 1 ? Optional.of(found.get(0)) : Optional.empty();
+  }
+
+  /** It also finds what no scan can read, so that the scan tells the reason. */
+  private Optional<TableName> find(Identifier table) {
+    return database(table.namespace())
+        .flatMap(
+            database ->
+                spelled(table.name(), tables(database))
+                    .or(() -> spelled(table.name(), unscannable(database)))
+                    .map(spelled -> TableName.of(database, spelled)));
+  }
+
+  private List<String> unscannable(String database) {
+    try {
+      return catalog.unscannable(database);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   @Override
@@ -92,14 +125,15 @@ public final class CoppiceCatalog implements TableCatalog, SupportsNamespaces {
   @Override
   public Identifier[] listTables(String[] namespace) throws NoSuchNamespaceException {
     loadNamespaceMetadata(namespace);
-    return tables(namespace[0]).stream()
+    return tables(database(namespace).orElseThrow()).stream()
         .map(table -> Identifier.of(namespace, table))
         .toArray(Identifier[]::new);
   }
 
   private List<String> tables(String database) {
     try {
-      return catalog.tables(database);
+      return Stream.concat(catalog.tables(database).stream(), catalog.views(database).stream())
+          .toList();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -107,11 +141,8 @@ public final class CoppiceCatalog implements TableCatalog, SupportsNamespaces {
 
   @Override
   public Table loadTable(Identifier table) throws NoSuchTableException {
-    String[] namespace = table.namespace();
-    if (!namespaceExists(namespace) || !tables(namespace[0]).contains(table.name())) {
-      throw new NoSuchTableException(table);
-    }
-    Options own = options.with(Map.of("table", TableName.of(namespace[0], table.name()).text()));
+    TableName found = find(table).orElseThrow(() -> new NoSuchTableException(table));
+    Options own = options.with(Map.of("table", found.text()));
     TableScan scan = own.scan();
     return new SparkTable(
         own, SparkTypes.schema(scan.selectable()), scan.definition().partitionKey());

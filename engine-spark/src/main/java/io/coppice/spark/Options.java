@@ -246,9 +246,20 @@ record Options(Map<String, String> values) {
     return new BackupLocation(location.engine(), arguments);
   }
 
-  /** A scan of the table as it is now. */
+  /** Those that say where the tables are, and how their parts are held. */
+  Options source() {
+    Map<String, String> all = new HashMap<>(values);
+    all.keySet().removeAll(List.of("table", "final", "splitbytes"));
+    all.computeIfPresent("path", (any, text) -> directory().toString());
+    all.remove("lease", "true");
+    return new Options(all);
+  }
+
+  /** A scan of the table as it is now. Its plans hold nothing in a directory. */
   TableScan scan() {
-    ScanCatalog catalog = catalog();
+    ScanCatalog leasing = catalog();
+    ScanCatalog catalog =
+        text("path").isPresent() ? ScanCatalog.ofDirectoryWithoutLease(directory()) : leasing;
     TableName name = table();
     return catalog
         .newScan(name.database().orElseThrow(), name.table())

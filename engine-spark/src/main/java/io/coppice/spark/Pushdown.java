@@ -4,12 +4,15 @@ import io.coppice.engine.scan.Exactness;
 import io.coppice.engine.scan.Filter;
 import io.coppice.engine.scan.ScanPlan;
 import io.coppice.engine.scan.TableScan;
+import io.coppice.parts.scan.BatchStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import org.apache.arrow.memory.BufferAllocator;
+import org.apache.arrow.memory.RootAllocator;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.catalyst.expressions.GenericInternalRow;
 import org.apache.spark.sql.connector.expressions.aggregate.Aggregation;
@@ -37,7 +40,7 @@ final class Pushdown
   private TableScan scan;
   private List<String> columns;
   private OptionalLong limit = OptionalLong.empty();
-  private OptionalLong count = OptionalLong.empty();
+  private boolean counts;
 
   Pushdown(Options options, TableScan scan, StructType schema) {
     this.options = options;
@@ -92,18 +95,20 @@ final class Pushdown
       return false;
     }
     try (ScanPlan plan = scan.select(List.of()).plan()) {
-      count = plan.exactRows();
+      counts = plan.exactRows().isPresent();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    return count.isPresent();
+    return counts;
   }
 
   @Override
   public Scan build() {
     String table = options.table().text() + (options.flag("final", false) ? " FINAL" : "");
-    if (count.isPresent()) {
-      return new Count(table + " count(*) from metadata", count.getAsLong());
+    if (counts) {
+      TableScan bare = scan.select(List.of());
+      return new Count(
+          table + " count(*) from metadata", new QueryScan(options, bare.name(), () -> bare));
     }
     StructField[] fields =
         columns.stream()
@@ -118,10 +123,26 @@ final class Pushdown
     return new SplitScan(options, scan.select(columns), new StructType(fields), description);
   }
 
-  private record Count(String description, long rowCount) implements LocalScan {
+  private record Count(String description, QueryScan scan) implements LocalScan {
     @Override
     public InternalRow[] rows() {
-      return new InternalRow[] {new GenericInternalRow(new Object[] {rowCount})};
+      ScanPlan plan = scan.plan().plan();
+      long count = plan.exactRows().orElseGet(() -> counted(plan));
+      return new InternalRow[] {new GenericInternalRow(new Object[] {count})};
+    }
+
+    /** Rows have been deleted since the query was optimized. */
+    private static long counted(ScanPlan plan) {
+      long count = 0;
+      try (BufferAllocator allocator = new RootAllocator();
+          BatchStream batches = plan.open(allocator)) {
+        while (batches.next()) {
+          count += batches.batch().getRowCount();
+        }
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+      return count;
     }
 
     @Override

@@ -15,8 +15,8 @@ import org.apache.spark.sql.connector.read.SupportsReportStatistics;
 import org.apache.spark.sql.types.StructType;
 
 /**
- * A scan whose splits are Spark's partitions. It takes its snapshot when Spark first asks for
- * statistics or partitions. Equal scans let Spark reuse an exchange within a query.
+ * A scan whose splits are Spark's partitions. Its statistics come from an earlier plan than its
+ * rows. Equal scans let Spark reuse an exchange within a query.
  */
 final class SplitScan implements Batch, SupportsReportStatistics {
   /** A smaller split would cost more to schedule than to read. */
@@ -29,7 +29,12 @@ final class SplitScan implements Batch, SupportsReportStatistics {
   private final TableScan scan;
   private final StructType schema;
   private final String description;
-  private HeldPlan held;
+  private final QueryScan rows;
+
+  /** Null until Spark asks for statistics or partitions. */
+  private Size size;
+
+  private record Size(long rows, long bytes, int splitCount) {}
 
   SplitScan(Options options, TableScan scan, StructType schema, String description) {
     this.options = options;
@@ -39,32 +44,30 @@ final class SplitScan implements Batch, SupportsReportStatistics {
                 options.number("splitBytes", 1, Long.MAX_VALUE, TableScan.DEFAULT_SPLIT_BYTES));
     this.schema = schema;
     this.description = description;
+    int cores = SparkSession.active().sparkContext().defaultParallelism();
+    this.rows = new QueryScan(options, scan.name(), () -> dividedAmong(cores));
   }
 
-  private synchronized HeldPlan held() {
-    if (held == null) {
-      try {
-        held = new HeldPlan(plan());
+  private synchronized Size size() {
+    if (size == null) {
+      try (ScanPlan plan = scan.plan()) {
+        size = new Size(plan.estimatedRows(), plan.estimatedBytes(), plan.splits().size());
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }
     }
-    return held;
+    return size;
   }
 
   /** Unless their size is given, splits are made smaller where cores would idle. */
-  private ScanPlan plan() throws IOException {
-    int cores = SparkSession.active().sparkContext().defaultParallelism();
-    ScanPlan plan = scan.plan();
-    long bytes = plan.estimatedBytes();
+  private TableScan dividedAmong(int cores) {
     if (options.text("splitBytes").isPresent()
-        || plan.splits().size() % cores == 0
-        || bytes <= MIN_SPLIT_BYTES) {
-      return plan;
+        || size().splitCount() % cores == 0
+        || size().bytes() <= MIN_SPLIT_BYTES) {
+      return scan;
     }
-    plan.close();
-    long waves = bytes / (cores * TableScan.DEFAULT_SPLIT_BYTES) + 1;
-    return scan.splitBytes(Math.max(MIN_SPLIT_BYTES, bytes / (waves * cores) + 1)).plan();
+    long waves = size().bytes() / (cores * TableScan.DEFAULT_SPLIT_BYTES) + 1;
+    return scan.splitBytes(Math.max(MIN_SPLIT_BYTES, size().bytes() / (waves * cores) + 1));
   }
 
   @Override
@@ -89,7 +92,7 @@ final class SplitScan implements Batch, SupportsReportStatistics {
 
   @Override
   public InputPartition[] planInputPartitions() {
-    HeldPlan plan = held();
+    HeldPlan plan = rows.plan();
     return plan.plan().splits().stream()
         .map(split -> new SplitReader.Partition(split, plan))
         .toArray(InputPartition[]::new);
@@ -103,10 +106,9 @@ final class SplitScan implements Batch, SupportsReportStatistics {
   /** A dictionary makes strings smaller on disk than they are in a broadcast. */
   @Override
   public Statistics estimateStatistics() {
-    ScanPlan plan = held().plan();
-    long rows = plan.estimatedRows();
-    long bytes = Math.max(plan.estimatedBytes(), rows * Long.BYTES * (1 + schema.size()));
-    return new Estimate(OptionalLong.of(bytes), OptionalLong.of(rows));
+    long count = size().rows();
+    long bytes = Math.max(size().bytes(), count * Long.BYTES * (1 + schema.size()));
+    return new Estimate(OptionalLong.of(bytes), OptionalLong.of(count));
   }
 
   private record Estimate(OptionalLong sizeInBytes, OptionalLong numRows) implements Statistics {}
