@@ -41,7 +41,7 @@ final class ColumnConditions {
   }
 
   Condition isNull(boolean negated) {
-    return declared.storage().nullable()
+    return declared.holdsNull()
         ? Condition.exact(FunctionCall.of(negated ? "isNotNull" : "isNull", column))
         : Condition.exact(negated ? Condition.TRUE : Condition.FALSE);
   }
