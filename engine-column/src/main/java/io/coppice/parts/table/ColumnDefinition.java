@@ -1,6 +1,7 @@
 package io.coppice.parts.table;
 
 import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.type.DataType;
 import java.util.Optional;
@@ -28,5 +29,15 @@ public record ColumnDefinition(
   /** Whether parts hold the column: ALIAS and EPHEMERAL columns they do not. */
   public boolean stored() {
     return defaultKind == DefaultKind.DEFAULT || defaultKind == DefaultKind.MATERIALIZED;
+  }
+
+  /**
+   * Whether standard SQL takes the column for NOT NULL without a default. ClickHouse's {@code
+   * Array(T)} is empty by default, and the standard's has the default NULL.
+   */
+  public boolean needsValue() {
+    return type.isArray()
+        ? expression.filter(Literal.NullLiteral.class::isInstance).isPresent()
+        : expression.isEmpty() && type.canBecomeNullable();
   }
 }

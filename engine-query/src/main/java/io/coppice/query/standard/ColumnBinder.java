@@ -1,5 +1,6 @@
 package io.coppice.query.standard;
 
+import io.coppice.engine.RequiredValues;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
@@ -23,7 +24,7 @@ import java.util.regex.Pattern;
 
 /** Binds the columns and the CHECK constraints of a definition. */
 final class ColumnBinder {
-  private static final String LENGTH_CHECK = "length_of_";
+  private static final String LENGTH_CHECK = RequiredValues.LENGTH_CHECK;
   private static final Pattern LENGTH_TEXT =
       Pattern.compile("ifNull\\((?:arrayMax\\(.*)?lengthUTF8\\(.+\\) <= (\\d{1,9}), 1\\)");
 

@@ -126,7 +126,7 @@ final class RowChanges {
   /** As {@link #feeding(BoundQuery, TableName)}, for the columns of a view's own table. */
   BoundQuery filling(BoundQuery query, List<ColumnDefinition> columns) {
     columns.stream()
-        .filter(column -> column.stored() && TargetTable.needsValue(column))
+        .filter(column -> column.stored() && column.needsValue())
         .forEach(column -> requireField(query, column.name()));
     return feeding(query, columns);
   }
@@ -162,7 +162,7 @@ final class RowChanges {
     if (!isDefault(written)) {
       return binding.conversions.stored(expressions.bind(written), column.name(), column.type());
     }
-    if (TargetTable.needsValue(column)) {
+    if (column.needsValue()) {
       throw Refusals.notNull(column.name());
     }
     Expression value =

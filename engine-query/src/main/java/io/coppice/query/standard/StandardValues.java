@@ -1,6 +1,7 @@
 package io.coppice.query.standard;
 
 import io.coppice.engine.Engine;
+import io.coppice.engine.RequiredValues;
 import io.coppice.engine.Storage;
 import io.coppice.engine.catalog.AmbiguousTimes;
 import io.coppice.language.expression.Expression;
@@ -45,7 +46,7 @@ public final class StandardValues {
       DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss.SSSSSSSSSxxxxx", Locale.ROOT);
 
   /** How the name of the constraint of SET NOT NULL begins. */
-  public static final String NOT_NULL_CHECK = "not_null_of_";
+  public static final String NOT_NULL_CHECK = RequiredValues.NOT_NULL_CHECK;
 
   private StandardValues() {}
 

@@ -25,7 +25,6 @@ import java.util.Set;
 
 /** The table that a statement writes to or alters. */
 record TargetTable(TableName name, CreateTable create, List<ColumnDefinition> columns) {
-  private static final Optional<Expression> NULL = Optional.of(Value.NULL.sql());
 
   static TargetTable of(Context context, TableName name) {
     Optional<Storage> temporary = context.scope().temporary().find(name);
@@ -66,7 +65,11 @@ record TargetTable(TableName name, CreateTable create, List<ColumnDefinition> co
             one ->
                 one.type().isArray() && one.expression().isEmpty() && notNull.contains(one.name())
                     ? new ColumnDefinition(
-                        one.name(), one.type(), one.codec(), one.defaultKind(), NULL)
+                        one.name(),
+                        one.type(),
+                        one.codec(),
+                        one.defaultKind(),
+                        Optional.of(Value.NULL.sql()))
                     : one)
         .toList();
   }
@@ -131,17 +134,10 @@ record TargetTable(TableName name, CreateTable create, List<ColumnDefinition> co
       }
     }
     for (ColumnDefinition column : plain) {
-      if (needsValue(column) && !found.contains(column)) {
+      if (column.needsValue() && !found.contains(column)) {
         throw Refusals.notNull(column.name());
       }
     }
     return found;
-  }
-
-  /** ClickHouse's {@code Array(T)} is empty by default. */
-  static boolean needsValue(ColumnDefinition column) {
-    return column.type().isArray()
-        ? column.expression().equals(NULL)
-        : column.expression().isEmpty() && column.type().canBecomeNullable();
   }
 }

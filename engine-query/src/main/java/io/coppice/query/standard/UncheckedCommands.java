@@ -170,7 +170,7 @@ final class UncheckedCommands {
   }
 
   private void requireClearable(String column) {
-    if (is(after, column, TargetTable::needsValue) || isChecked(column)) {
+    if (is(after, column, ColumnDefinition::needsValue) || isChecked(column)) {
       throw Refusals.unsupported("CLEAR COLUMN of a column with NOT NULL or a CHECK");
     }
     if (!allowsLoss()
@@ -183,8 +183,8 @@ final class UncheckedCommands {
   /** A materialized view would store 0 in a NOT NULL column that it does not know. */
   private void requireFed(String column) {
     if (!allowsLoss()
-        && is(after, column, one -> one.stored() && TargetTable.needsValue(one))
-        && !is(before, column, TargetTable::needsValue)
+        && is(after, column, one -> one.stored() && one.needsValue())
+        && !is(before, column, ColumnDefinition::needsValue)
         && context.engine().snapshots().catalog().routes().viewsInto(before.name()).stream()
             .anyMatch(
                 view -> view.columns().stream().noneMatch(one -> one.name().equals(column)))) {

@@ -223,7 +223,7 @@ public final class UpsertBinder {
     for (ColumnDefinition column : table.listed(List.of())) {
       if (key.contains(column.name())) {
         given.putIfAbsent(column, join.ofSource(column.name())); // the key that was looked up
-      } else if (TargetTable.needsValue(column)) {
+      } else if (column.needsValue()) {
         given.putIfAbsent(column, Value.NULL);
       }
     }

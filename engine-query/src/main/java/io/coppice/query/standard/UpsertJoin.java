@@ -251,7 +251,7 @@ final class UpsertJoin {
             .filter(
                 column -> rows.fields().stream().noneMatch(one -> one.name().equals(column.name())))
             .filter(column -> key.contains(column.name()) || mayBeRead(column.name()))
-            .filter(column -> !(column.type().isArray() && TargetTable.needsValue(column)))
+            .filter(column -> !(column.type().isArray() && column.needsValue()))
             .toList();
     if (omitted.isEmpty()) {
       return rows;
@@ -259,7 +259,7 @@ final class UpsertJoin {
     BoundQuery given = rows.wrapped(binding);
     List<Field> fields = new ArrayList<>(given.fields());
     for (ColumnDefinition column : omitted) {
-      if (key.contains(column.name()) && TargetTable.needsValue(column)) {
+      if (key.contains(column.name()) && column.needsValue()) {
         throw Refusals.notNull(column.name());
       }
       fields.add(new Field(column.name(), valueOf(column, given.fields())));
