@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.calcite.CoppiceSchema;
+import io.coppice.calcite.FineTimes;
 import io.coppice.engine.Appender;
 import io.coppice.engine.Durability;
 import io.coppice.engine.Engine;
@@ -440,7 +441,7 @@ final class TypeRoutes implements AutoCloseable {
       connection
           .unwrap(CalciteConnection.class)
           .getRootSchema()
-          .add("db", CoppiceSchema.of(engine, "default"));
+          .add("db", CoppiceSchema.of(engine, "default").withFineTimes(FineTimes.TEXT));
       // The filter is not pushed down, so the values pass through Calcite's own rows.
       statement.executeUpdate(
           "INSERT INTO db.%s SELECT * FROM db.%s WHERE MOD(id, 99) < 98".formatted(copy, source));

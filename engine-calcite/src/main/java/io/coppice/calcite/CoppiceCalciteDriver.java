@@ -23,7 +23,9 @@ import org.apache.calcite.rel.type.RelDataTypeSystem;
  *   <li>joins are ordered by a heuristic, not by an exhaustive search;
  *   <li>no code is generated for a plan that is only a scan;
  *   <li>literals are UTF-8, and the type system is {@link CoppiceTypeSystem} unless one is named;
- *   <li>unquoted names keep their case, unless {@code lex} or {@code unquotedCasing} is given.
+ *   <li>unquoted names keep their case, unless {@code lex} or {@code unquotedCasing} is given;
+ *   <li>a name in another case is found, unless {@code lex} or {@code caseSensitive} is given;
+ *   <li>times keep the digits behind their milliseconds.
  * </ul>
  */
 public final class CoppiceCalciteDriver extends Driver {
@@ -80,7 +82,7 @@ public final class CoppiceCalciteDriver extends Driver {
     AvaticaConnection connection =
         ((CalciteFactory) factory).newConnection(this, factory, url, properties, null, types);
     handler.onConnectionInit(connection);
-    return connection;
+    return FineParameters.kept((CalciteConnection) connection, connection.getTimeZone());
   }
 
   private static boolean names(Properties properties, String name) {

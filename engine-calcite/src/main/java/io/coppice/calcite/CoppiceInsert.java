@@ -1,6 +1,8 @@
 package io.coppice.calcite;
 
+import io.coppice.engine.RequiredValues;
 import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.parts.table.TableDefinition;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -62,6 +64,7 @@ final class CoppiceInsert extends TableModify
    * @param rows with a field for each column of the table
    */
   static CoppiceInsert of(RelOptTable table, Prepare.CatalogReader catalog, RelNode rows) {
+    CoppiceTable target = table.unwrapOrThrow(CoppiceTable.class);
     RexBuilder rex = rows.getCluster().getRexBuilder();
     RelNode input = rows instanceof Project project ? project.getInput() : rows;
     List<? extends RexNode> all =
@@ -79,13 +82,21 @@ final class CoppiceInsert extends TableModify
             SqlTypeUtil.isDatetime(type)
                 && type.getSqlTypeName() != value.getType().getSqlTypeName();
         values.add(converts ? rex.makeCast(type, value, true, false) : value);
-        columns.add(table.unwrapOrThrow(CoppiceTable.class).columns().get(i));
+        columns.add(target.columns().get(i));
       }
     }
     List<String> names = columns.stream().map(ColumnDefinition::name).toList();
+    TableDefinition definition = target.scan().definition();
+    if (target.options().requireValues().orElseGet(() -> RequiredValues.expectedBy(definition))) {
+      RequiredValues.check(definition, names);
+    }
     RelNode given = LogicalProject.create(input, List.of(), values, names, Set.of());
     return new CoppiceInsert(
         rows.getCluster().traitSetOf(Convention.NONE), table, catalog, given, columns);
+  }
+
+  boolean storesFineTimes() {
+    return columns.stream().anyMatch(table.unwrapOrThrow(CoppiceTable.class)::isFine);
   }
 
   @Override

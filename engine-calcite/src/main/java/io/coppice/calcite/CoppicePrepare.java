@@ -2,9 +2,13 @@ package io.coppice.calcite;
 
 import java.lang.reflect.Type;
 import java.util.List;
+import java.util.function.UnaryOperator;
+import org.apache.calcite.DataContext;
 import org.apache.calcite.adapter.enumerable.EnumerableConvention;
 import org.apache.calcite.adapter.enumerable.EnumerableRel;
 import org.apache.calcite.avatica.Meta;
+import org.apache.calcite.config.CalciteConnectionConfigImpl;
+import org.apache.calcite.config.CalciteConnectionProperty;
 import org.apache.calcite.jdbc.CalcitePrepare;
 import org.apache.calcite.plan.Context;
 import org.apache.calcite.plan.RelOptCluster;
@@ -14,26 +18,48 @@ import org.apache.calcite.prepare.CalciteCatalogReader;
 import org.apache.calcite.prepare.CalcitePrepareImpl;
 import org.apache.calcite.rel.RelCollation;
 import org.apache.calcite.rel.RelRoot;
-import org.apache.calcite.rex.RexBuilder;
 import org.apache.calcite.runtime.Bindable;
+import org.apache.calcite.runtime.CalciteContextException;
+import org.apache.calcite.sql.SqlNode;
+import org.apache.calcite.sql.validate.SqlValidator;
 import org.apache.calcite.tools.Program;
 
 /** Prepares the statements of a {@link CoppiceCalciteDriver} connection. */
 final class CoppicePrepare extends CalcitePrepareImpl {
+  private final boolean anyCase;
+
+  CoppicePrepare() {
+    this(false);
+  }
+
+  private CoppicePrepare(boolean anyCase) {
+    this.anyCase = anyCase;
+  }
+
   @Override
   protected CalcitePreparingStmt getPreparingStmt(
       Context context, Type elementType, CalciteCatalogReader catalog, RelOptPlanner planner) {
-    RelOptCluster cluster = createCluster(planner, new RexBuilder(context.getTypeFactory()));
+    RelOptCluster cluster = createCluster(planner, new FineLiterals(context.getTypeFactory()));
     EnumerableRel.Prefer prefer =
         elementType == Object[].class ? EnumerableRel.Prefer.ARRAY : EnumerableRel.Prefer.CUSTOM;
-    return new Preparing(this, context, catalog, prefer, cluster);
+    return new Preparing(
+        this, context, anyCase ? new AnyCaseNames(context) : catalog, prefer, cluster);
   }
 
   /** The statement checks its parameters at each execution, and closes its snapshots. */
   @Override
   public <T> CalciteSignature<T> prepareSql(
       Context context, Query<T> query, Type elementType, long maxRowCount) {
-    CalciteSignature<T> plain = super.prepareSql(context, query, elementType, maxRowCount);
+    CalciteSignature<T> plain;
+    try {
+      plain = super.prepareSql(context, query, elementType, maxRowCount);
+    } catch (CalciteContextException e) {
+      // Only a statement that is invalid as it is written gets another meaning.
+      if (anyCase || choosesCase(context)) {
+        throw e;
+      }
+      return new CoppicePrepare(true).prepareSql(context, query, elementType, maxRowCount);
+    }
     if (plain.statementType == Meta.StatementType.OTHER_DDL) {
       return plain;
     }
@@ -47,7 +73,8 @@ final class CoppicePrepare extends CalcitePrepareImpl {
         plain.rootSchema,
         plain.getCollationList(),
         maxRowCount,
-        values -> {
+        given -> {
+          DataContext values = new FineParameters(given, plain.parameters);
           Parameters.check(plain.parameters, values);
           return new ReleasingRows<>(
               () -> plain.enumerable(values),
@@ -55,6 +82,12 @@ final class CoppicePrepare extends CalcitePrepareImpl {
               plain.statementType == Meta.StatementType.IS_DML);
         },
         plain.statementType);
+  }
+
+  private static boolean choosesCase(Context context) {
+    return context.config() instanceof CalciteConnectionConfigImpl config
+        && (config.isSet(CalciteConnectionProperty.CASE_SENSITIVE)
+            || config.isSet(CalciteConnectionProperty.LEX));
   }
 
   private static final class Preparing extends CalcitePreparingStmt {
@@ -74,6 +107,29 @@ final class CoppicePrepare extends CalcitePrepareImpl {
           cluster,
           EnumerableConvention.INSTANCE,
           prepare.createConvertletTable());
+    }
+
+    @Override
+    protected SqlValidator createSqlValidator(
+        CatalogReader given, UnaryOperator<SqlValidator.Config> change) {
+      boolean own =
+          catalogReader instanceof AnyCaseNames
+              && given.getSchemaPaths().equals(catalogReader.getSchemaPaths());
+      return super.createSqlValidator(own ? catalogReader : given, change);
+    }
+
+    @Override
+    public PreparedResult prepareSql(
+        SqlNode statement,
+        SqlNode original,
+        Class<?> runtimeContext,
+        SqlValidator validator,
+        boolean validates) {
+      if (catalogReader instanceof AnyCaseNames names) {
+        names.respell(statement);
+      }
+      FineLiterals.asCasts(statement);
+      return super.prepareSql(statement, original, runtimeContext, validator, validates);
     }
 
     @Override

@@ -81,6 +81,11 @@ sealed class CoppiceScan extends TableScan permits EnumerableScan {
               key.descending()
                   ? RelFieldCollation.Direction.DESCENDING
                   : RelFieldCollation.Direction.ASCENDING));
+      // Times that differ only in the digits that are cut do not order the next field.
+      if (request.table().options().fineTimes() == FineTimes.CUT
+          && WideTime.isFine(columns.get(field).type())) {
+        break;
+      }
     }
     return RelCollations.of(order);
   }
@@ -91,7 +96,9 @@ sealed class CoppiceScan extends TableScan permits EnumerableScan {
     if (request.counting()) {
       return row.add("count", SqlTypeName.BIGINT).build();
     }
-    request.fields().forEach(field -> row.add(table.getRowType().getFieldList().get(field)));
+    for (ColumnDefinition column : request.columns()) {
+      row.add(column.name(), request.mapping(column, getCluster().getTypeFactory()).type());
+    }
     return row.build();
   }
 
@@ -107,6 +114,7 @@ sealed class CoppiceScan extends TableScan permits EnumerableScan {
             !request.counting())
         .itemIf("filters", exact, !exact.isEmpty())
         .itemIf("pruning", pruning, !pruning.isEmpty())
+        .itemIf("wideTimes", true, request.wideTimes())
         .itemIf("sorted", true, request.sorted())
         .itemIf("limit", request.limit().orElse(0), request.limit().isPresent())
         .itemIf("count", true, request.counting())

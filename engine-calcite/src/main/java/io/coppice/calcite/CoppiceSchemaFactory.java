@@ -6,6 +6,7 @@ import io.coppice.engine.scan.ScanCatalog;
 import io.coppice.language.statement.BackupLocation;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -24,14 +25,17 @@ import org.apache.calcite.schema.SchemaPlus;
  *   <li>{@code database}: {@code default} unless given
  *   <li>{@code final}: whether tables are read as with FINAL
  *   <li>{@code writable}: whether INSERT may open the directory for writing
+ *   <li>{@code fineTimes}: {@code exact}, {@code cut} or {@code text}; see {@link FineTimes}
+ *   <li>{@code requireValues}: see {@link CoppiceSchema#withRequiredValues}
  *   <li>{@code lease}: false to read a directory without writing a lease into it
  *   <li>{@code shard}: of a cluster's backup
  * </ul>
  */
 public final class CoppiceSchemaFactory implements SchemaFactory {
   private static final List<String> OF_DIRECTORY =
-      List.of("directory", "database", "final", "writable", "lease");
-  private static final List<String> OF_BACKUP = List.of("backup", "database", "final", "shard");
+      List.of("directory", "database", "final", "fineTimes", "writable", "requireValues", "lease");
+  private static final List<String> OF_BACKUP =
+      List.of("backup", "database", "final", "fineTimes", "shard");
 
   /** Calcite makes the factory by its class name. */
   public CoppiceSchemaFactory() {}
@@ -69,7 +73,15 @@ public final class CoppiceSchemaFactory implements SchemaFactory {
             unleased,
             database,
             Optional.of(path).filter(any -> flag(operand, "writable", false)));
-    CoppiceSchema schema = new CoppiceSchema(tables, flag(operand, "final", false));
+    String fineTimes = value(operand, "fineTimes", "exact", "exact|cut|text");
+    SchemaOptions options =
+        new SchemaOptions(
+            flag(operand, "final", false),
+            FineTimes.valueOf(fineTimes.toUpperCase(Locale.ROOT)),
+            Optional.of("requireValues")
+                .filter(operand::containsKey)
+                .map(key -> flag(operand, key, false)));
+    CoppiceSchema schema = new CoppiceSchema(tables, options);
     schema.getTableMap(); // a wrong path or database fails the connection, not its first query
     return schema;
   }

@@ -40,15 +40,18 @@ final class CoppiceTable extends AbstractQueryableTable
     implements TranslatableTable, ModifiableTable, BuiltInMetadata.Collation.Handler {
   private final Database database;
   private final String name;
+  private final SchemaOptions options;
   private final Supplier<TableScan> scan;
   private final Supplier<TableScan> estimate;
   private final Supplier<List<ColumnDefinition>> columns;
   private final Map<List<Filter>, Long> rowsAfterPruning = new ConcurrentHashMap<>();
 
-  CoppiceTable(Database database, String name, boolean finalRows) {
+  CoppiceTable(Database database, String name, SchemaOptions options) {
     super(Object[].class);
     this.database = database;
     this.name = name;
+    this.options = options;
+    boolean finalRows = options.finalRows();
     this.scan = Suppliers.memoize(() -> database.scan(name).finalRows(finalRows));
     this.estimate = Suppliers.memoize(() -> database.estimate(name).finalRows(finalRows).select());
     this.columns = Suppliers.memoize(() -> scan().selectable());
@@ -60,6 +63,19 @@ final class CoppiceTable extends AbstractQueryableTable
 
   String name() {
     return name;
+  }
+
+  SchemaOptions options() {
+    return options;
+  }
+
+  TypeMapping mapping(ColumnDefinition column, RelDataTypeFactory types) {
+    return TypeMapping.of(column.type(), options.fineTimes(), types);
+  }
+
+  /** Whether a column is a timestamp that has all its digits only in the wide form. */
+  boolean isFine(ColumnDefinition column) {
+    return options.fineTimes() == FineTimes.EXACT && WideTime.isFine(column.type());
   }
 
   TableScan scan() {
@@ -86,8 +102,7 @@ final class CoppiceTable extends AbstractQueryableTable
   @Override
   public RelDataType getRowType(RelDataTypeFactory types) {
     RelDataTypeFactory.Builder row = types.builder();
-    columns()
-        .forEach(column -> row.add(column.name(), TypeMapping.of(column.type(), types).type()));
+    columns().forEach(column -> row.add(column.name(), mapping(column, types).type()));
     return row.build();
   }
 

@@ -7,8 +7,9 @@ import org.apache.calcite.sql.type.SqlTypeName;
 import org.apache.calcite.sql.type.SqlTypeUtil;
 
 /**
- * A type system in which all of Coppice's numbers fit. Calcite's own has decimals of 19 digits,
- * sums integers in their own type and averages without more fractional digits.
+ * A type system in which all of Coppice's numbers fit, and timestamps have up to nine digits.
+ * Calcite's own has decimals of 19 digits, sums integers in their own type and averages without
+ * more fractional digits.
  *
  * <p>A URL names it as {@code typeSystem=io.coppice.calcite.CoppiceTypeSystem}.
  */
@@ -24,7 +25,11 @@ public final class CoppiceTypeSystem extends RelDataTypeSystemImpl {
 
   @Override
   public int getMaxPrecision(SqlTypeName type) {
-    return type == SqlTypeName.DECIMAL ? MAX_DIGITS : super.getMaxPrecision(type);
+    return switch (type) {
+      case DECIMAL -> MAX_DIGITS;
+      case TIMESTAMP, TIMESTAMP_WITH_LOCAL_TIME_ZONE -> WideTime.NANOS_DIGITS;
+      default -> super.getMaxPrecision(type);
+    };
   }
 
   @Override

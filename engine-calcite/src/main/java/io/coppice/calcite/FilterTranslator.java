@@ -36,6 +36,9 @@ final class FilterTranslator {
   /** More than a cast between dates and timestamps can move a value: a day and a zone's offset. */
   private static final Duration CAST_MARGIN = Duration.ofDays(2);
 
+  /** What a time may have lost in Calcite, whose timestamps end at milliseconds. */
+  private static final Duration FINE_MARGIN = Duration.ofMillis(1);
+
   private static final Map<SqlKind, Operator> OPERATORS =
       Map.of(
           SqlKind.EQUALS, Operator.EQUAL,
@@ -59,10 +62,14 @@ final class FilterTranslator {
   /**
    * An expression without the casts around it.
    *
-   * @param shifts how many of these casts may move a date or a time
+   * @param margin how far these casts may move a date or a time
    */
-  private record Side(RexNode node, int shifts) {
+  private record Side(RexNode node, Duration margin) {
     static Side of(RexNode node) {
+      Optional<Side> millis = FineLiterals.millis(node).map(Side::of);
+      if (millis.isPresent()) {
+        return new Side(millis.get().node, millis.get().margin.plus(FINE_MARGIN));
+      }
       if (node.getKind() == SqlKind.CAST
           && node instanceof RexCall cast
           && cast.operands.size() == 1) {
@@ -72,10 +79,10 @@ final class FilterTranslator {
           return inner;
         }
         if (isTime(node.getType()) && (isTime(from) || inner.node instanceof RexInputRef)) {
-          return new Side(inner.node, inner.shifts + 1);
+          return new Side(inner.node, inner.margin.plus(CAST_MARGIN));
         }
       }
-      return new Side(node, 0);
+      return new Side(node, Duration.ZERO);
     }
   }
 
@@ -113,7 +120,7 @@ final class FilterTranslator {
 
   private Optional<Translation> translate(RexNode condition, boolean negated) {
     if (!(condition instanceof RexCall call)) {
-      return compare(new Side(condition, 0), Operator.EQUAL, !negated, 0);
+      return compare(new Side(condition, Duration.ZERO), Operator.EQUAL, !negated, Duration.ZERO);
     }
     List<RexNode> operands = call.getOperands();
     return switch (call.getKind()) {
@@ -134,7 +141,7 @@ final class FilterTranslator {
 
   private Optional<Translation> isNull(Side side, boolean wanted) {
     return column(side)
-        .filter(column -> side.shifts() == 0 && column.type().bare() != PlainType.NOTHING)
+        .filter(column -> side.margin().isZero() && column.type().bare() != PlainType.NOTHING)
         .flatMap(
             column ->
                 applied(wanted ? Filter.isNull(column.name()) : Filter.isNotNull(column.name())));
@@ -155,9 +162,9 @@ final class FilterTranslator {
         || (negated && SqlTypeUtil.isApproximateNumeric(type))) {
       return Optional.empty();
     }
-    int shifts = constant.shifts() + shifts(left.getType(), right.getType());
+    Duration margin = constant.margin().plus(margin(left.getType(), right.getType()));
     if (constant.node() instanceof RexLiteral literal) {
-      return Constants.of(literal).flatMap(value -> compare(side, operator, value, shifts));
+      return Constants.of(literal).flatMap(value -> compare(side, operator, value, margin));
     }
     if (!(constant.node() instanceof RexDynamicParam parameter)) {
       return Optional.empty();
@@ -168,7 +175,7 @@ final class FilterTranslator {
     }
     Parameters.check(parameter, context.get());
     return Constants.ofParameter(context.get().get(parameter.getName()), type)
-        .flatMap(value -> compare(side, operator, value, shifts));
+        .flatMap(value -> compare(side, operator, value, margin));
   }
 
   /** Calcite would round one side of a comparison between an exact and an approximate number. */
@@ -178,22 +185,30 @@ final class FilterTranslator {
         : one.getFamily().equals(other.getFamily()) || (isTime(one) && isTime(other));
   }
 
-  private static int shifts(RelDataType one, RelDataType other) {
-    return isTime(one) && one.getSqlTypeName() != other.getSqlTypeName() ? 1 : 0;
+  private static Duration margin(RelDataType one, RelDataType other) {
+    return isTime(one) && one.getSqlTypeName() != other.getSqlTypeName()
+        ? CAST_MARGIN
+        : Duration.ZERO;
   }
 
-  private Optional<Translation> compare(
-      Side side, Operator operator, Object value, int moreShifts) {
-    int shifts = side.shifts() + moreShifts;
+  private Optional<Translation> compare(Side side, Operator operator, Object value, Duration more) {
+    Duration margin = margin(side).plus(more);
     return column(side)
         .flatMap(
             column ->
-                shifts > 0
-                    ? near(column, operator, value, CAST_MARGIN.multipliedBy(shifts))
+                !margin.isZero()
+                    ? near(column, operator, value, margin)
                     : Constants.forColumn(value, column.type(), operator)
                         .flatMap(
                             fitted ->
                                 applied(new Filter.Comparison(column.name(), operator, fitted))));
+  }
+
+  /** A filter on a fine time only prunes, because its constant may have lost digits. */
+  private Duration margin(Side side) {
+    return column(side).filter(column -> WideTime.isFine(column.type())).isPresent()
+        ? side.margin().plus(FINE_MARGIN)
+        : side.margin();
   }
 
   /** A comparison in another zone or unit. It only prunes; Calcite decides which rows pass. */
@@ -247,17 +262,18 @@ final class FilterTranslator {
         && (negated || sarg.isComplementedPoints() || sarg.isAll())) {
       return Optional.empty();
     }
-    int shifts = shifts(operand.getType(), type);
+    Duration margin = margin(operand.getType(), type);
+    boolean exact = margin(side).plus(margin).isZero();
     List<Optional<Translation>> any = new ArrayList<>();
     if (sarg.nullAs == RexUnknownAs.TRUE) {
       any.add(isNull(side, true));
     }
-    if (side.shifts() + shifts == 0 && sarg.isPoints()) {
+    if (exact && sarg.isPoints()) {
       any.add(in(column(side).orElseThrow(), sarg.rangeSet.asRanges(), type, false));
-    } else if (side.shifts() + shifts == 0 && sarg.isComplementedPoints()) {
+    } else if (exact && sarg.isComplementedPoints()) {
       any.add(in(column(side).orElseThrow(), sarg.rangeSet.complement().asRanges(), type, true));
     } else {
-      sarg.rangeSet.asRanges().forEach(range -> any.add(range(side, range, type, shifts)));
+      sarg.rangeSet.asRanges().forEach(range -> any.add(range(side, range, type, margin)));
     }
     return Translation.joined(false, any);
   }
@@ -276,21 +292,22 @@ final class FilterTranslator {
         : applied(negated ? Filter.not(in) : in);
   }
 
-  private Optional<Translation> range(Side side, Range<?> range, RelDataType type, int shifts) {
+  private Optional<Translation> range(
+      Side side, Range<?> range, RelDataType type, Duration margin) {
     List<Optional<Translation>> bounds = new ArrayList<>();
     if (range.hasLowerBound()) {
       Operator operator =
           range.lowerBoundType() == BoundType.OPEN ? Operator.GREATER : Operator.AT_LEAST;
       bounds.add(
           Constants.ofEndpoint(range.lowerEndpoint(), type)
-              .flatMap(value -> compare(side, operator, value, shifts)));
+              .flatMap(value -> compare(side, operator, value, margin)));
     }
     if (range.hasUpperBound()) {
       Operator operator =
           range.upperBoundType() == BoundType.OPEN ? Operator.LESS : Operator.AT_MOST;
       bounds.add(
           Constants.ofEndpoint(range.upperEndpoint(), type)
-              .flatMap(value -> compare(side, operator, value, shifts)));
+              .flatMap(value -> compare(side, operator, value, margin)));
     }
     return bounds.isEmpty() ? isNull(side, false) : Translation.joined(true, bounds);
   }

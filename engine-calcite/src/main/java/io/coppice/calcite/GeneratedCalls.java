@@ -1,5 +1,6 @@
 package io.coppice.calcite;
 
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.apache.calcite.DataContext;
@@ -23,6 +24,20 @@ final class GeneratedCalls {
         Expressions.call(
             implementor.stash(function, Function.class),
             Types.lookupMethod(Function.class, "apply", Object.class),
+            argument),
+        Enumerable.class);
+  }
+
+  /** Code that applies a function to the context of an execution and an argument. */
+  static Expression call(
+      EnumerableRelImplementor implementor,
+      BiFunction<DataContext, ?, Enumerable<Object>> function,
+      Expression argument) {
+    return Expressions.convert_(
+        Expressions.call(
+            implementor.stash(function, BiFunction.class),
+            Types.lookupMethod(BiFunction.class, "apply", Object.class, Object.class),
+            DataContext.ROOT,
             argument),
         Enumerable.class);
   }

@@ -49,6 +49,7 @@ final class Planning {
           Programs.subQuery(METADATA),
           Programs.decorrelate(),
           Programs.measure(METADATA),
+          (planner, plan, traits, materializations, lattices) -> ZonelessComparisons.of(plan),
           Planning::factorDisjunctions,
           rewrite(FILTERS_DOWN),
           Programs.of(
@@ -68,7 +69,10 @@ final class Planning {
                   PushdownRules.PROJECT,
                   PushdownRules.COUNT,
                   PushdownRules.LIMIT)),
-          Planning::chooseOperators);
+          (planner, plan, traits, materializations, lattices) ->
+              WidePlan.of(
+                  plan,
+                  wide -> chooseOperators(planner, wide, traits, materializations, lattices)));
 
   private Planning() {}
 

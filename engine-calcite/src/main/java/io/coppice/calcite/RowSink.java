@@ -1,6 +1,9 @@
 package io.coppice.calcite;
 
+import io.coppice.engine.InsertSettings;
 import io.coppice.engine.TableInsert;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.type.DataType;
 import io.coppice.parts.row.RowBuffer;
 import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;
@@ -8,10 +11,13 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.ZoneOffset;
 import java.util.List;
-import java.util.function.Function;
+import java.util.Map;
+import java.util.TimeZone;
+import java.util.function.BiFunction;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.types.pojo.Schema;
+import org.apache.calcite.DataContext;
 import org.apache.calcite.linq4j.Enumerable;
 import org.apache.calcite.linq4j.Enumerator;
 import org.apache.calcite.linq4j.Linq4j;
@@ -19,7 +25,7 @@ import org.apache.calcite.rel.type.RelDataTypeFactory;
 
 /** Writes the rows of an INSERT. They become visible together, and not at all if one is refused. */
 record RowSink(CoppiceTable table, List<ColumnDefinition> columns, RelDataTypeFactory types)
-    implements Function<Enumerable<Object>, Enumerable<Object>> {
+    implements BiFunction<DataContext, Enumerable<Object>, Enumerable<Object>> {
   private static final int BATCH_ROWS = 65_536;
   private static final long BATCH_BYTES = 16L << 20;
 
@@ -28,7 +34,7 @@ record RowSink(CoppiceTable table, List<ColumnDefinition> columns, RelDataTypeFa
    * @return the one row with their count
    */
   @Override
-  public Enumerable<Object> apply(Enumerable<Object> rows) {
+  public Enumerable<Object> apply(DataContext context, Enumerable<Object> rows) {
     try {
       return Linq4j.singletonEnumerable(
           table
@@ -36,7 +42,7 @@ record RowSink(CoppiceTable table, List<ColumnDefinition> columns, RelDataTypeFa
               .write(
                   table.name(),
                   (target, allocator) -> {
-                    try (TableInsert insert = target.insert()) {
+                    try (TableInsert insert = target.insert(settings(context))) {
                       insert.ofColumns(columns.stream().map(ColumnDefinition::name).toList());
                       long count = copy(rows, insert, allocator);
                       insert.finish();
@@ -48,10 +54,21 @@ record RowSink(CoppiceTable table, List<ColumnDefinition> columns, RelDataTypeFa
     }
   }
 
+  /** The default of a time without a zone is computed in the zone of the connection. */
+  private InsertSettings settings(DataContext context) {
+    TimeZone zone = DataContext.Variable.TIME_ZONE.get(context);
+    return zone != null
+            && table.columns().stream()
+                .anyMatch(one -> one.type().contains(DataType::isWithoutZone))
+        ? InsertSettings.DEFAULT.withConversions(
+            Map.of("session_timezone", new Literal.StringLiteral(zone.toZoneId().getId())))
+        : InsertSettings.DEFAULT;
+  }
+
   private long copy(Enumerable<Object> rows, TableInsert insert, BufferAllocator allocator)
       throws IOException {
     List<TypeMapping> mappings =
-        columns.stream().map(column -> TypeMapping.of(column.type(), types)).toList();
+        columns.stream().map(column -> table.mapping(column, types)).toList();
     Schema schema =
         new Schema(
             columns.stream()

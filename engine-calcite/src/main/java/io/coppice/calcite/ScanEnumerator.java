@@ -43,7 +43,7 @@ final class ScanEnumerator implements Enumerator<Object> {
     this.context = context;
     this.mappings =
         request.columns().stream()
-            .map(column -> TypeMapping.of(column.type(), types))
+            .map(column -> request.mapping(column, types))
             .toArray(TypeMapping[]::new);
     this.cancelled =
         Objects.requireNonNullElseGet(

@@ -20,9 +20,7 @@ import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeParseException;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
 import java.util.UUID;
 import java.util.function.UnaryOperator;
 import org.apache.calcite.avatica.util.ByteString;
@@ -42,9 +40,6 @@ import org.apache.calcite.sql.type.SqlTypeUtil;
 record TypeMapping(RelDataType type, UnaryOperator<Object> reading, UnaryOperator<Object> writing) {
   private static final UnaryOperator<Object> SAME = UnaryOperator.identity();
 
-  /** Calcite's timestamps are milliseconds. */
-  private static final int MAX_TIMESTAMP_SCALE = 3;
-
   Object read(Object value) {
     return value == null ? null : reading.apply(value);
   }
@@ -53,14 +48,20 @@ record TypeMapping(RelDataType type, UnaryOperator<Object> reading, UnaryOperato
     return value == null ? null : writing.apply(value);
   }
 
-  static TypeMapping of(DataType declared, RelDataTypeFactory types) {
-    TypeMapping bare = ofBare(declared.bare(), types);
+  /** The same timestamps in their {@link WideTime wide form}. */
+  TypeMapping wide(RelDataTypeFactory types) {
+    return new TypeMapping(
+        WideTime.typeFor(type, types), value -> WideTime.of(instant(value)), writing);
+  }
+
+  static TypeMapping of(DataType declared, FineTimes fine, RelDataTypeFactory types) {
+    TypeMapping bare = ofBare(declared.bare(), fine, types);
     boolean nullable = declared.holdsNull() || declared.bare() == PlainType.NOTHING;
     return new TypeMapping(
         types.createTypeWithNullability(bare.type, nullable), bare.reading, bare.writing);
   }
 
-  private static TypeMapping ofBare(DataType type, RelDataTypeFactory types) {
+  private static TypeMapping ofBare(DataType type, FineTimes fine, RelDataTypeFactory types) {
 
     RelDataType text = types.createSqlType(SqlTypeName.VARCHAR);
     return switch (type.kind()) {
@@ -91,7 +92,7 @@ record TypeMapping(RelDataType type, UnaryOperator<Object> reading, UnaryOperato
               types.createSqlType(SqlTypeName.DATE),
               value -> (int) ((LocalDate) value).toEpochDay(),
               value -> value instanceof Integer days ? LocalDate.ofEpochDay(days) : value);
-      case DATE_TIME, DATE_TIME64 -> timestamp(type.scale(), type.zone(), types);
+      case DATE_TIME, DATE_TIME64 -> timestamp(type, fine, types);
       case TIME, TIME64 -> seconds(type.scale(), types);
       case AGGREGATE ->
           new TypeMapping(
@@ -100,13 +101,14 @@ record TypeMapping(RelDataType type, UnaryOperator<Object> reading, UnaryOperato
               value -> value instanceof ByteString bytes ? bytes.getBytes() : value);
       case ARRAY, TUPLE -> {
         List<DataType> elements = type.children().stream().distinct().toList();
-        yield list(of(elements.size() == 1 ? elements.get(0) : PlainType.NOTHING, types), types);
+        yield list(
+            of(elements.size() == 1 ? elements.get(0) : PlainType.NOTHING, fine, types), types);
       }
       case MAP -> {
         DataType.MapType map = (DataType.MapType) type;
-        yield map(of(map.key(), types), of(map.value(), types), types);
+        yield map(of(map.key(), fine, types), of(map.value(), fine, types), types);
       }
-      case NULLABLE, LOW_CARDINALITY, ALIAS -> ofBare(type.bare(), types);
+      case NULLABLE, LOW_CARDINALITY, ALIAS -> ofBare(type.bare(), fine, types);
       case NOTHING -> same(types.createSqlType(SqlTypeName.ANY));
     };
   }
@@ -127,23 +129,26 @@ record TypeMapping(RelDataType type, UnaryOperator<Object> reading, UnaryOperato
   }
 
   /** Wall-clock times repeat where clocks go back, so a column with a zone keeps its instants. */
-  private static TypeMapping timestamp(int scale, Optional<String> zone, RelDataTypeFactory types) {
-    if (scale > MAX_TIMESTAMP_SCALE) {
-      DateTimeFormatter format =
-          DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss." + "S".repeat(scale), Locale.ROOT)
-              .withZone(ZoneOffset.UTC);
+  private static TypeMapping timestamp(DataType type, FineTimes fine, RelDataTypeFactory types) {
+    if (WideTime.isFine(type) && fine == FineTimes.TEXT) {
+      DateTimeFormatter format = WideTime.format(type.scale());
       return new TypeMapping(
           types.createSqlType(SqlTypeName.VARCHAR),
           value -> format.format(instant(value)),
           value -> value instanceof String text ? utc(text) : value);
     }
     boolean utc =
-        zone.map(name -> ZoneId.of(name).normalized().equals(ZoneOffset.UTC)).orElse(true);
+        type.zone().map(name -> ZoneId.of(name).normalized().equals(ZoneOffset.UTC)).orElse(true);
+    boolean cut = fine == FineTimes.CUT;
+    int scale = cut ? Math.min(type.scale(), WideTime.MILLIS_DIGITS) : type.scale();
     return new TypeMapping(
         types.createSqlType(
             utc ? SqlTypeName.TIMESTAMP : SqlTypeName.TIMESTAMP_WITH_LOCAL_TIME_ZONE, scale),
-        value -> instant(value).toEpochMilli(),
-        value -> value instanceof Long millis ? Instant.ofEpochMilli(millis) : value);
+        value -> cut ? instant(value).toEpochMilli() : WideTime.wholeMillis(instant(value)),
+        value ->
+            value instanceof Long millis
+                ? Instant.ofEpochMilli(millis)
+                : value instanceof BigDecimal wide ? WideTime.instant(wide) : value);
   }
 
   /** Calcite counts the ticks of a time without a zone as those of UTC. */

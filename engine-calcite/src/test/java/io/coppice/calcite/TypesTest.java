@@ -54,7 +54,10 @@ class TypesTest {
   }
 
   private static Connection connect(Way way) throws SQLException {
-    return CalciteFixture.connect(way, CoppiceSchema.of(db.engine, "default"), "America/New_York");
+    return CalciteFixture.connect(
+        way,
+        CoppiceSchema.of(db.engine, "default").withFineTimes(FineTimes.TEXT),
+        "America/New_York");
   }
 
   @ParameterizedTest

@@ -1,0 +1,230 @@
+package io.coppice.calcite;
+
+import static io.coppice.calcite.CalciteFixture.plan;
+import static io.coppice.calcite.CalciteFixture.rows;
+import static io.coppice.calcite.CalciteFixture.update;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.coppice.calcite.CalciteFixture.Way;
+import io.coppice.parts.row.RowCursor;
+import io.coppice.query.QueryResult;
+import io.coppice.query.Session;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.SQLException;
+import java.sql.Timestamp;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Calendar;
+import java.util.List;
+import java.util.Locale;
+import java.util.TimeZone;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A standard TIMESTAMP has six digits, and Calcite computes in milliseconds. */
+class FineTimesTest {
+  private static final String ZONE = "America/Los_Angeles";
+  private static final String FINER = "is finer than the milliseconds";
+
+  @TempDir static Path directory;
+  private static CalciteFixture db;
+  private static Session standard;
+
+  @BeforeAll
+  static void fill() throws IOException {
+    db = new CalciteFixture(directory);
+    standard = new Session(db.engine);
+    standard("SET standard_sql = 1");
+    standard("SET session_timezone = '" + ZONE + "'");
+    standard("CREATE TABLE t (id INTEGER PRIMARY KEY, ts TIMESTAMP)");
+    standard(
+        """
+        INSERT INTO t VALUES (1, '2026-01-04 23:59:59.999999'), (2, '2026-01-05 00:00:00.000002'),
+          (3, '2026-01-05 00:00:00.000001'), (4, '2026-01-05 00:00:00'), (5, NULL),
+          (6, '1969-12-31 23:59:59.999001'), (7, '2026-03-08 02:30:00.123456'),
+          (8, '2026-01-05 00:00:00.000002')""");
+    standard(
+        "CREATE TABLE forms AS SELECT id, CAST(ts AS VARCHAR) AS printed, CAST(ts AS TIMESTAMP(0)) AS s0, CAST(ts AS TIMESTAMP(3)) AS s3, toDateTime64(CAST(ts AS VARCHAR), 6, '"
+            + ZONE
+            + "') AS zoned, toDateTime64(CAST(ts AS VARCHAR), 0, '"
+            + ZONE
+            + "') AS zoned0 FROM t WHERE id < 5");
+    standard("CREATE TABLE whole AS SELECT * FROM t WHERE id IN (4, 5)");
+  }
+
+  @AfterAll
+  static void close() {
+    db.close();
+  }
+
+  private static List<String> standard(String sql) throws IOException {
+    List<String> lines = new ArrayList<>();
+    try (QueryResult result = standard.execute(sql);
+        RowCursor rows = result.rows()) {
+      while (rows.next()) {
+        lines.add(
+            IntStream.range(0, rows.names().size())
+                .mapToObj(i -> String.valueOf(rows.get(i)))
+                .collect(Collectors.joining("|")));
+      }
+    }
+    return lines;
+  }
+
+  private static Connection connect(Way way, FineTimes form) throws SQLException {
+    return CalciteFixture.connect(
+        way, CoppiceSchema.of(db.engine, "default").withFineTimes(form), ZONE);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "SELECT id FROM t WHERE ts = '2026-01-05 00:00:00' ORDER BY id",
+        "SELECT id FROM t WHERE ts <= '2026-01-05 00:00:00.000001' ORDER BY id",
+        "SELECT id FROM t WHERE ts > TIMESTAMP '2026-01-05 00:00:00' ORDER BY id",
+        "SELECT id FROM t WHERE ts = TIMESTAMP '2026-01-05 00:00:00.000002' ORDER BY id",
+        "SELECT id FROM t WHERE ts BETWEEN '2026-01-04 00:00:00' AND '2026-01-05 00:00:00' ORDER BY id",
+        "SELECT id FROM t WHERE ts IN (TIMESTAMP '2026-01-05 00:00:00', TIMESTAMP '2026-01-05 00:00:00.000001') ORDER BY id",
+        "SELECT id FROM t WHERE ts IN ('2026-01-05 00:00:00', '2026-01-05 00:00:00.000001') ORDER BY id",
+        "SELECT id FROM t WHERE ts > DATE '2026-01-05' ORDER BY id",
+        "SELECT id FROM t WHERE ts + INTERVAL '1' DAY > TIMESTAMP '2026-01-06 00:00:00' ORDER BY id",
+        "SELECT id FROM t WHERE ts - INTERVAL '1' MONTH = TIMESTAMP '2025-12-05 00:00:00.000001'",
+        "SELECT id FROM t WHERE ts = TIMESTAMP '2026-01-04 00:00:00.000001' + INTERVAL '1' DAY",
+        "SELECT id FROM t WHERE COALESCE(ts, TIMESTAMP '2027-01-01 00:00:00') > TIMESTAMP '2026-01-05 00:00:00' ORDER BY id",
+        "SELECT id, CAST(ts AS DATE), EXTRACT(HOUR FROM ts), EXTRACT(YEAR FROM ts) FROM t ORDER BY id",
+        "SELECT id FROM t ORDER BY ts DESC NULLS LAST, id",
+        "SELECT min(id), count(*) FROM t GROUP BY ts ORDER BY 1",
+        "SELECT min(id), count(*) FROM t GROUP BY CAST(ts AS TIMESTAMP(3)) ORDER BY 1",
+        "SELECT t.id, f.id FROM t JOIN forms f ON ts = s0 WHERE t.id < 5 ORDER BY 1, 2",
+        "SELECT t.id, f.id FROM t JOIN forms f ON s3 < ts WHERE t.id < 5 ORDER BY 1, 2",
+        "SELECT t.id, f.id FROM t JOIN forms f ON ts = zoned WHERE t.id < 5 ORDER BY 1, 2",
+        "SELECT t.id, f.id FROM t JOIN forms f ON zoned0 = ts WHERE t.id < 5 ORDER BY 1, 2",
+        "SELECT t.id, f.id FROM t JOIN forms f ON ts BETWEEN s0 AND s3 WHERE t.id < 5 ORDER BY 1, 2",
+        "SELECT t.id, f.id FROM t JOIN forms f ON COALESCE(ts, s0) > s3 WHERE t.id < 5 ORDER BY 1, 2",
+        "SELECT t.id, f.id FROM t JOIN forms f ON ts = CAST(printed AS TIMESTAMP(6)) WHERE t.id < 5 ORDER BY 1, 2",
+        "SELECT count(*) FROM (SELECT s0 FROM forms UNION SELECT ts FROM t WHERE id < 5) u",
+        "SELECT id FROM t WHERE ts IN (SELECT s3 FROM forms) ORDER BY id",
+        "SELECT id, CAST(zoned AS DATE) FROM forms WHERE zoned > s3 ORDER BY id",
+        "SELECT t.id, f.id FROM t JOIN forms f ON zoned0 IN (ts, s3) WHERE t.id < 5 ORDER BY 1, 2",
+        "SELECT t.id, f.id FROM t JOIN forms f ON zoned0 <> ts WHERE t.id < 5 ORDER BY 1, 2",
+        "SELECT t.id, f.id FROM t JOIN forms f ON zoned BETWEEN s0 AND ts WHERE t.id < 5 ORDER BY 1, 2",
+        "SELECT id FROM forms WHERE zoned0 IN (SELECT ts FROM t WHERE id < 4 OR id = 5) OR id = 4 ORDER BY id",
+        "SELECT count(DISTINCT ts), count(ts) FROM t",
+        "SELECT a.id, b.id FROM t a LEFT JOIN t b ON a.ts = b.ts ORDER BY 1, 2",
+        "SELECT id FROM t WHERE ts IN (SELECT ts FROM t WHERE id = 2) ORDER BY id",
+        "SELECT id FROM t WHERE ts = (SELECT max(ts) FROM t WHERE id < 5) ORDER BY id",
+        "SELECT id FROM t a WHERE EXISTS (SELECT 1 FROM t b WHERE b.ts = a.ts AND b.id = 3)",
+        "SELECT count(*) FROM (SELECT ts FROM t UNION SELECT TIMESTAMP '2026-01-05 00:00:00') u",
+        "SELECT id, row_number() OVER (ORDER BY ts NULLS LAST, id) FROM t ORDER BY id"
+      })
+  void givesTheAnswersOfCoppice(String sql) throws Exception {
+    try (Connection calcite = connect(Way.COPPICE_DRIVER, FineTimes.EXACT)) {
+      assertThat(rows(calcite, sql)).isNotEmpty().isEqualTo(standard(sql));
+    }
+  }
+
+  private static List<String> from(Connection calcite, String sql, String time)
+      throws SQLException {
+    try (PreparedStatement select = calcite.prepareStatement(sql)) {
+      select.setTimestamp(
+          1,
+          Timestamp.from(Instant.parse(time + "Z")),
+          Calendar.getInstance(TimeZone.getTimeZone("UTC"), Locale.ROOT));
+      return select.execute() ? rows(select.getResultSet()) : List.of();
+    }
+  }
+
+  @Test
+  void aParameterKeepsItsDigits() throws Exception {
+    String sql = "SELECT id FROM t WHERE ts >= ? ORDER BY id";
+    try (Connection calcite = connect(Way.COPPICE_DRIVER, FineTimes.EXACT)) {
+      assertThat(from(calcite, sql, "2026-01-05T00:00:00"))
+          .containsExactly("2", "3", "4", "7", "8");
+      assertThat(from(calcite, sql, "2026-01-05T00:00:00.000002")).containsExactly("2", "7", "8");
+      assertThat(plan(calcite, "SELECT id FROM t WHERE ts > '2026-01-05 00:00:00.000001'"))
+          .contains("pruning=[[ts >= '2026-01-04T23:59:59.998Z']]");
+    }
+  }
+
+  @Test
+  void aResultEndsAtMillisecondsAndItsTextDoesNot() throws Exception {
+    try (Connection calcite = connect(Way.COPPICE_DRIVER, FineTimes.EXACT)) {
+      assertThat(rows(calcite, "SELECT ts, CAST(ts AS VARCHAR) FROM t WHERE id = 7"))
+          .containsExactly("2026-03-08 02:30:00.123000|2026-03-08 02:30:00.123456");
+      assertThat(rows(calcite, "SELECT ts, id FROM t WHERE id IN (2, 3, 4) ORDER BY ts, id"))
+          .extracting(row -> row.substring(row.indexOf('|') + 1))
+          .containsExactly("4", "3", "2");
+      assertThatThrownBy(() -> rows(calcite, "SELECT CEIL(ts TO SECOND) FROM t"))
+          .hasStackTraceContaining(FINER);
+    }
+  }
+
+  @Test
+  void anInsertKeepsTheDigits() throws Exception {
+    standard("CREATE TABLE copied (id INTEGER, ts TIMESTAMP)");
+    try (Connection calcite = connect(Way.COPPICE_DRIVER, FineTimes.EXACT)) {
+      update(calcite, "INSERT INTO copied SELECT * FROM t");
+      assertThat(standard("SELECT * FROM copied ORDER BY id"))
+          .isEqualTo(standard("SELECT * FROM t ORDER BY id"));
+      update(
+          calcite,
+          "INSERT INTO copied VALUES (11, TIMESTAMP '2026-01-01 00:00:00.000007'), (12, NULL)");
+      update(calcite, "INSERT INTO copied VALUES (13, '2026-01-01 00:00:00.000007')");
+      update(
+          calcite,
+          "INSERT INTO copied VALUES (14, '2026-01-01 00:00:00.000007'), (15, '2026-01-01 00:00:00.000008')");
+      update(calcite, "INSERT INTO copied SELECT 21, printed FROM forms WHERE id = 1");
+      update(calcite, "INSERT INTO copied SELECT 22, zoned FROM forms WHERE id = 1");
+      from(calcite, "INSERT INTO copied VALUES (16, ?)", "2026-01-01T00:00:00.000007");
+      from(calcite, "INSERT INTO copied VALUES (17, ?), (18, NULL)", "2026-01-01T00:00:00.000007");
+    }
+    assertThat(
+            standard("SELECT id FROM copied WHERE ts = '2026-01-01 00:00:00.000007' ORDER BY id"))
+        .containsExactly("11", "13", "14", "16", "17");
+    assertThat(standard("SELECT ts FROM copied WHERE id > 20"))
+        .containsExactly("2026-01-04T23:59:59.999999", "2026-01-04T23:59:59.999999");
+  }
+
+  @Test
+  void aColumnOfMillisecondsTakesAFinerConstantAsBefore() throws Exception {
+    standard("CREATE TABLE coarse (ts TIMESTAMP(3), fine TIMESTAMP)");
+    try (Connection calcite = connect(Way.COPPICE_DRIVER, FineTimes.EXACT)) {
+      update(calcite, "INSERT INTO coarse (ts) VALUES (TIMESTAMP '2026-01-01 00:00:00.123456')");
+      from(calcite, "INSERT INTO coarse VALUES (?, NULL)", "2026-01-01T00:00:00.123456");
+    }
+    assertThat(standard("SELECT DISTINCT ts FROM coarse"))
+        .containsExactly("2026-01-01T00:00:00.123");
+  }
+
+  @Test
+  void calcitesOwnDriverAnswersOrFails() throws Exception {
+    try (Connection calcite = connect(Way.CALCITE_DRIVER, FineTimes.EXACT)) {
+      assertThat(from(calcite, "SELECT id FROM whole WHERE ts >= ?", "2026-01-05T00:00:00"))
+          .containsExactly("4");
+      assertThatThrownBy(() -> rows(calcite, "SELECT count(*) FROM t GROUP BY ts"))
+          .hasStackTraceContaining(FINER);
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aSchemaMayCutTheDigitsOrShowText(Way way) throws Exception {
+    String sql = "SELECT id, ts FROM t WHERE ts = '2026-03-08 02:30:00.123%s'";
+    try (Connection cut = connect(way, FineTimes.CUT);
+        Connection text = connect(way, FineTimes.TEXT)) {
+      assertThat(rows(cut, sql.formatted(""))).containsExactly("7|2026-03-08 02:30:00.123");
+      assertThat(rows(text, sql.formatted("456"))).containsExactly("7|2026-03-08 02:30:00.123456");
+    }
+  }
+}
