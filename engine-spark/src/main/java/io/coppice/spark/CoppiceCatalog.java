@@ -20,7 +20,6 @@ import org.apache.spark.sql.connector.catalog.Table;
 import org.apache.spark.sql.connector.catalog.TableCatalog;
 import org.apache.spark.sql.connector.catalog.TableChange;
 import org.apache.spark.sql.connector.catalog.TableInfo;
-import org.apache.spark.sql.internal.SQLConf;
 import org.apache.spark.sql.util.CaseInsensitiveStringMap;
 
 /**
@@ -83,34 +82,14 @@ public final class CoppiceCatalog implements TableCatalog, SupportsNamespaces {
 
   private Optional<String> database(String[] namespace) {
     return namespace.length == 1
-        ? spelled(namespace[0], Stream.of(listNamespaces()).map(one -> one[0]).toList())
+        ? new CatalogNames(catalog).database(namespace[0])
         : Optional.empty();
   }
 
-  /** The same name, or else the only one in another case, unless Spark is told to mind case. */
-  private static Optional<String> spelled(String written, List<String> names) {
-    boolean exact = names.contains(written) || SQLConf.get().caseSensitiveAnalysis();
-    List<String> found =
-        names.stream().filter(exact ? written::equals : written::equalsIgnoreCase).toList();
-    return found.size() == 1 ? Optional.of(found.get(0)) : Optional.empty();
-  }
-
-  /** It also finds what no scan can read, so that the scan tells the reason. */
   private Optional<TableName> find(Identifier table) {
-    return database(table.namespace())
-        .flatMap(
-            database ->
-                spelled(table.name(), tables(database))
-                    .or(() -> spelled(table.name(), unscannable(database)))
-                    .map(spelled -> TableName.of(database, spelled)));
-  }
-
-  private List<String> unscannable(String database) {
-    try {
-      return catalog.unscannable(database);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    return table.namespace().length == 1
+        ? new CatalogNames(catalog).table(table.namespace()[0], table.name())
+        : Optional.empty();
   }
 
   @Override

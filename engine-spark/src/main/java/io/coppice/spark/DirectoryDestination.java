@@ -48,11 +48,11 @@ record DirectoryDestination(Options options, Overwrite overwrite) implements Des
 
   @Override
   public Opened open(List<AutoCloseable> owned) throws IOException {
-    TableName name = options.table();
+
     Optional<CreateTable> create = options.text("create").map(Parser::createTable);
-    if (create.isEmpty()) {
-      options.scan(); // so that a mistyped path does not become a data directory
-    } else if (!Engine.tableName(create.get().name().text()).equals(name)) {
+    // The scan also keeps a mistyped path from becoming a data directory.
+    TableName name = create.isEmpty() ? options.scan().name() : options.table();
+    if (create.isPresent() && !Engine.tableName(create.get().name().text()).equals(name)) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
           "the option create is about %s, and the option table names %s",

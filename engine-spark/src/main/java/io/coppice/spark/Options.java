@@ -39,7 +39,13 @@ record Options(Map<String, String> values) {
           "lease",
           "splitBytes");
   private static final List<String> WRITING =
-      List.of("create", "staging", "blockRows", "maxPartitionsPerBlock", "partitionOverwriteMode");
+      List.of(
+          "create",
+          "staging",
+          "blockRows",
+          "maxPartitionsPerBlock",
+          "partitionOverwriteMode",
+          "requireValues");
 
   /** Those that only a load into a replicated table takes. */
   static final List<String> LOADING =
@@ -261,9 +267,22 @@ record Options(Map<String, String> values) {
     ScanCatalog catalog =
         text("path").isPresent() ? ScanCatalog.ofDirectoryWithoutLease(directory()) : leasing;
     TableName name = table();
-    return catalog
-        .newScan(name.database().orElseThrow(), name.table())
-        .finalRows(flag("final", false));
+    return newScan(catalog, name).finalRows(flag("final", false));
+  }
+
+  /** Other spellings are looked for only if the name is unknown, since that lists all tables. */
+  private static TableScan newScan(ScanCatalog catalog, TableName name) {
+    String database = name.database().orElseThrow();
+    try {
+      return catalog.newScan(database, name.table());
+    } catch (EngineException e) {
+      if (e.code() != ErrorCode.UNKNOWN_TABLE && e.code() != ErrorCode.UNKNOWN_DATABASE) {
+        throw e;
+      }
+      TableName found =
+          new CatalogNames(catalog).table(database, name.table()).orElseThrow(() -> e);
+      return catalog.newScan(found.database().orElseThrow(), found.table());
+    }
   }
 
   /** Without the values, which may hold keys. */

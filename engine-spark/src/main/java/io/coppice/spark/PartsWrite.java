@@ -5,13 +5,17 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.PartRecipe;
 import io.coppice.engine.ProducerSequence;
+import io.coppice.engine.RequiredValues;
+import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.write.BlockLimits;
 import io.coppice.parts.write.PartitionLimit;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import org.apache.spark.sql.catalyst.util.DateTimeUtils;
 import org.apache.spark.sql.connector.write.BatchWrite;
 import org.apache.spark.sql.connector.write.DataWriterFactory;
 import org.apache.spark.sql.connector.write.PhysicalWriteInfo;
@@ -21,6 +25,7 @@ import org.apache.spark.sql.connector.write.Write;
 import org.apache.spark.sql.connector.write.WriteBuilder;
 import org.apache.spark.sql.connector.write.WriterCommitMessage;
 import org.apache.spark.sql.connector.write.streaming.StreamingWrite;
+import org.apache.spark.sql.internal.SQLConf;
 import org.apache.spark.sql.types.StructType;
 
 /**
@@ -102,10 +107,18 @@ final class PartsWrite implements BatchWrite {
     try {
       destination = target.open(owned);
       PartRecipe recipe = destination.parts().recipe();
-      RowValues.check(request.schema(), recipe.definition());
+      TableDefinition table = recipe.definition();
+      RowValues.check(
+          request.schema(), table, options.flag("requireValues", RequiredValues.expectedBy(table)));
+      ZoneId zone = DateTimeUtils.getZoneId(SQLConf.get().sessionLocalTimeZone());
       opened = true;
       return new TaskWriter.Factory(
-          recipe, request.schema(), destination.staging().toString(), blockRows, mostPartitions);
+          recipe,
+          request.schema(),
+          zone,
+          destination.staging().toString(),
+          blockRows,
+          mostPartitions);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     } finally {

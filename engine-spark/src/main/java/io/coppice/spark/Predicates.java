@@ -123,6 +123,8 @@ record Predicates(TableDefinition table) {
       return Optional.of(LocalDate.ofEpochDay(days));
     } else if (value instanceof Long micros && spark.equals(DataTypes.TimestampType)) {
       return Optional.of(Instant.EPOCH.plus(micros, ChronoUnit.MICROS));
+    } else if (value instanceof Long micros && spark.equals(DataTypes.TimestampNTZType)) {
+      return Optional.of(LocalDate.EPOCH.atStartOfDay().plus(micros, ChronoUnit.MICROS));
     }
     boolean asItIs =
         (value instanceof Number || value instanceof Boolean)

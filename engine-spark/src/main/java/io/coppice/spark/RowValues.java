@@ -2,6 +2,7 @@ package io.coppice.spark;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.RequiredValues;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.text.ByteText;
 import io.coppice.language.type.DataType.TupleType;
@@ -15,6 +16,7 @@ import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.LocalTime;
+import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -63,6 +65,7 @@ final class RowValues {
 
   private final List<Field> fields = new ArrayList<>();
   private final Getter[] getters;
+  private final ZoneId zone;
 
   /** The value at a position of a row, struct or array. */
   private interface Getter {
@@ -74,9 +77,11 @@ final class RowValues {
   }
 
   /**
+   * @param zone of the session, in which an instant becomes a time without a zone
    * @throws EngineException if the table has no place for a column
    */
-  RowValues(StructType rows, TableDefinition table) {
+  RowValues(StructType rows, TableDefinition table, ZoneId zone) {
+    this.zone = zone;
     getters = new Getter[rows.size()];
     for (StructField field : rows.fields()) {
       ColumnDefinition column = column(field.name(), table);
@@ -97,8 +102,12 @@ final class RowValues {
   }
 
   /** Throws on the driver what every task would. */
-  static void check(StructType rows, TableDefinition table) {
-    new RowValues(rows, table).newBuffer();
+  static void check(StructType rows, TableDefinition table, boolean requireValues) {
+    RowValues values = new RowValues(rows, table, ZoneOffset.UTC);
+    values.newBuffer();
+    if (requireValues) {
+      RequiredValues.check(table, values.fields.stream().map(Field::getName).toList());
+    }
   }
 
   private static ColumnDefinition column(String name, TableDefinition table) {
@@ -135,7 +144,7 @@ final class RowValues {
     to.endRow();
   }
 
-  private static Getter getter(DataType from, io.coppice.language.type.DataType declared) {
+  private Getter getter(DataType from, io.coppice.language.type.DataType declared) {
     io.coppice.language.type.DataType to = declared.bare();
     if (from instanceof ArrayType array && to.isArray()) {
       Getter element = getter(array.elementType(), to.children().get(0));
@@ -155,6 +164,8 @@ final class RowValues {
           : (row, i) -> ByteText.of(row.getUTF8String(i).getBytes());
     } else if (from instanceof DecimalType type) {
       return (row, i) -> row.getDecimal(i, type.precision(), type.scale()).toJavaBigDecimal();
+    } else if (from.equals(DataTypes.TimestampType) && to.isWithoutZone()) {
+      return (row, i) -> LocalDateTime.ofInstant(instant(row.getLong(i)), zone);
     } else if (from instanceof DayTimeIntervalType) {
       return (row, i) -> Duration.of(row.getLong(i), ChronoUnit.MICROS);
     } else if (from instanceof TimeType) {
@@ -189,7 +200,7 @@ final class RowValues {
   }
 
   /** Elements with names are matched by these, and others by position. */
-  private static Getter tuple(StructType struct, TupleType tuple) {
+  private Getter tuple(StructType struct, TupleType tuple) {
     int size = tuple.elements().size();
     List<String> given = List.of(struct.fieldNames());
     int[] positions = new int[size];

@@ -53,7 +53,9 @@ final class SparkTypes {
       case FLOAT64 -> DataTypes.DoubleType;
       case DATE, DATE32 -> DataTypes.DateType;
       case DATE_TIME, DATE_TIME64 ->
-          type.scale() <= MICROS_SCALE ? DataTypes.TimestampType : DataTypes.StringType;
+          type.scale() > MICROS_SCALE
+              ? DataTypes.StringType
+              : type.isWithoutZone() ? DataTypes.TimestampNTZType : DataTypes.TimestampType;
       case TIME, TIME64 ->
           type.scale() <= MICROS_SCALE
               ? DataTypes.createDayTimeIntervalType()

@@ -4,6 +4,9 @@ import io.coppice.base.disk.LocalDisk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.PartRecipe;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.type.DataType;
+import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.row.RowBuffer;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.write.BlockLimits;
@@ -13,7 +16,9 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.ZoneId;
 import java.util.List;
+import java.util.Map;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.RootAllocator;
 import org.apache.arrow.vector.VectorSchemaRoot;
@@ -42,10 +47,16 @@ final class TaskWriter implements DataWriter<InternalRow> {
   /**
    * What the executors are told.
    *
+   * @param zone of Spark's session
    * @param staging the directory of the job
    */
   record Factory(
-      PartRecipe recipe, StructType schema, String staging, long blockRows, long mostPartitions)
+      PartRecipe recipe,
+      StructType schema,
+      ZoneId zone,
+      String staging,
+      long blockRows,
+      long mostPartitions)
       implements DataWriterFactory {
     @Override
     public DataWriter<InternalRow> createWriter(int partition, long attempt) {
@@ -73,13 +84,22 @@ final class TaskWriter implements DataWriter<InternalRow> {
           job.staging());
     }
     TableDefinition table = job.recipe().definition();
-    values = new RowValues(job.schema(), table);
+    values = new RowValues(job.schema(), table, job.zone());
     rows = values.newBuffer();
     directory = Files.createDirectory(Path.of(job.staging(), name));
     builder =
-        PartBuilder.open(table, new LocalDisk(directory), allocator)
+        PartBuilder.open(
+                table, new LocalDisk(directory), surroundings(table, job.zone()), allocator)
             .blockLimits(BlockLimits.exactly(job.blockRows(), BlockLimits.DEFAULT.minBytes()))
             .partitionLimit(new PartitionLimit(job.mostPartitions(), true));
+  }
+
+  /** The default of a time without a zone is computed in the zone of the session. */
+  private static Surroundings surroundings(TableDefinition table, ZoneId zone) {
+    return table.columns().stream().anyMatch(one -> one.type().contains(DataType::isWithoutZone))
+        ? Surroundings.system()
+            .with(Map.of("session_timezone", new Literal.StringLiteral(zone.getId())))
+        : Surroundings.system();
   }
 
   @Override

@@ -1,0 +1,153 @@
+package io.coppice.spark;
+
+import static io.coppice.spark.Sparks.lines;
+import static io.coppice.spark.Sparks.read;
+import static io.coppice.spark.Sparks.writer;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.apache.spark.sql.DataFrameWriter;
+import org.apache.spark.sql.Dataset;
+import org.apache.spark.sql.Row;
+import org.apache.spark.sql.streaming.Trigger;
+import org.apache.spark.sql.types.DataTypes;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The tables of standard SQL: their rules hold for a write, and their times have no zone. */
+@Tag("slow")
+class SparkRulesTest {
+  private static final String STANDARD = "SET standard_sql = 1";
+  private static final String DUPLICATE = "two rows with the primary key";
+
+  /** Rows that break a rule, and the words of their refusal. */
+  private static final Map<String, String> REFUSED =
+      Map.of(
+          "(2, 'b', 1), (2, 'c', 1)", DUPLICATE,
+          "(2, 'b', 1), (3, 'long', 1)", "length_of_name",
+          "(2, 'b', 1), (3, 'c', -1)", "constraint",
+          "(2, 'b', 1), (3, 'c', NULL)", "holds no NULL");
+
+  @TempDir Path directory;
+  private Path data;
+
+  @BeforeEach
+  void create() throws IOException {
+    data = directory.resolve("data");
+    Sql.run(
+        data,
+        STANDARD,
+        "CREATE TABLE c (id INTEGER PRIMARY KEY, name VARCHAR(3), n INTEGER NOT NULL CHECK (n >= 0))",
+        "INSERT INTO c VALUES (1, 'a', 1)");
+  }
+
+  private static Dataset<Row> rows(String values) {
+    return Sparks.local().sql("SELECT * FROM VALUES " + values + " AS v(id, name, n)");
+  }
+
+  private void assertRefused(DataFrameWriter<Row> write, String reason) {
+    assertThatThrownBy(() -> write.save(data.toString())).hasStackTraceContaining(reason);
+    assertThat(lines(read(data, "c"))).containsExactly("1|a|1");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"append", "overwrite"})
+  void aRefusedWriteStoresNothing(String mode) {
+    REFUSED.forEach(
+        (values, reason) -> {
+          assertRefused(writer(rows(values).coalesce(1), "c").mode(mode), reason);
+          assertRefused(writer(rows(values), "c").mode(mode), reason);
+        });
+    assertRefused(
+        writer(rows("(2, 'b', 1)").drop("n"), "c").mode(mode), "column n of table c is NOT NULL");
+  }
+
+  @Test
+  void aKeyOfTheTableIsRefusedUnlessItsRowIsReplaced() {
+    assertRefused(writer(rows("(2, 'b', 1), (1, 'b', 1)"), "c"), DUPLICATE);
+    writer(rows("(1, 'b', 2)"), "c").mode("overwrite").save(data.toString());
+    assertThat(lines(read(data, "c"))).containsExactly("1|b|2");
+  }
+
+  @Test
+  void aStreamKeepsTheRules() throws IOException {
+    Map<List<String>, String> batches =
+        Map.of(
+            List.of("2,b,1\n1,b,1"), DUPLICATE,
+            List.of("2,b,1\n2,c,1"), DUPLICATE,
+            List.of("2,b,1", "2,c,1"), DUPLICATE,
+            List.of("2,b,1", "3,long,1"), "length_of_name");
+    for (Map.Entry<List<String>, String> batch : batches.entrySet()) {
+      Path input = Files.createTempDirectory(directory, "input");
+      for (String text : batch.getKey()) {
+        Files.writeString(Files.createTempFile(input, "rows", ".csv"), text);
+      }
+      assertThatThrownBy(
+              () ->
+                  Sparks.local()
+                      .readStream()
+                      .schema("id INT, name STRING, n INT")
+                      .csv(input.toString())
+                      .writeStream()
+                      .format("coppice")
+                      .option("table", "c")
+                      .option("checkpointLocation", input + "-checkpoint")
+                      .trigger(Trigger.AvailableNow())
+                      .start(data.toString())
+                      .awaitTermination())
+          .hasStackTraceContaining(batch.getValue());
+      assertThat(lines(read(data, "c"))).containsExactly("1|a|1");
+    }
+  }
+
+  @Test
+  void anOptionChoosesWhetherAColumnMayBeLeftOut() throws IOException {
+    Sql.run(data, "CREATE TABLE plain (id Int32, n Int32) ENGINE = MergeTree ORDER BY id");
+    Dataset<Row> ids = rows("(2, 'b', 1)").select("id");
+    assertRefused(
+        writer(ids, "plain").option("requireValues", true), "column n of table plain is NOT NULL");
+    writer(ids, "plain").save(data.toString());
+    writer(ids, "c").option("requireValues", false).save(data.toString());
+    assertThat(Sql.run(data, "SELECT c.n, plain.n FROM c JOIN plain USING id"))
+        .containsExactly("0|0");
+  }
+
+  @Test
+  void theOptionTableTakesAnotherCase() throws IOException {
+    writer(rows("(2, 'b', 1)"), "DEFAULT.C").save(data.toString());
+    assertThat(read(data, "C").count()).isEqualTo(2);
+    Sql.run(data, "CREATE TABLE ab AS c", "CREATE TABLE AB AS c", "INSERT INTO AB SELECT * FROM c");
+    assertThat(read(data, "AB").count()).isEqualTo(2);
+    assertThatThrownBy(() -> read(data, "Ab"))
+        .hasMessageContaining("no MergeTree table default.Ab");
+  }
+
+  /** The session is in Los Angeles. */
+  @Test
+  void aTimeWithoutAZoneMeetsInstantsInTheZoneOfTheSession() throws IOException {
+    Sql.run(
+        data,
+        STANDARD,
+        "CREATE TABLE e (ts TIMESTAMP, wall TIMESTAMP DEFAULT CURRENT_TIMESTAMP, moment TIMESTAMP WITH TIME ZONE DEFAULT CURRENT_TIMESTAMP)");
+    for (String time : List.of("TIMESTAMP", "TIMESTAMP_NTZ")) {
+      writer(Sparks.local().sql("SELECT " + time + " '2026-01-15 10:00:00.000001' AS ts"), "e")
+          .save(data.toString());
+    }
+    Dataset<Row> found =
+        read(data, "e")
+            .where("ts = TIMESTAMP_NTZ '2026-01-15 10:00:00.000001'")
+            .selectExpr("ts", "wall = CAST(moment AS TIMESTAMP_NTZ)");
+    assertThat(found.schema().fields()[0].dataType()).isEqualTo(DataTypes.TimestampNTZType);
+    assertThat(lines(found)).hasSize(2).containsOnly("2026-01-15T10:00:00.000001|true");
+    assertThat(Sparks.plan(found)).contains("ts = '2026-01-15T10:00:00.000001'");
+  }
+}
