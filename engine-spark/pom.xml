@@ -267,6 +267,30 @@
         </exclusion>
       </exclusions>
     </dependency>
+    <!-- For AdaptersPropertyTest, which runs Calcite on Spark's Janino. -->
+    <dependency>
+      <groupId>io.coppice</groupId>
+      <artifactId>engine-calcite</artifactId>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>org.apache.arrow</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>io.netty</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>io.dropwizard.metrics</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>org.codehaus.janino</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
     <dependency>
       <groupId>io.coppice</groupId>
       <artifactId>data-fixtures</artifactId>
@@ -277,6 +301,16 @@
           <artifactId>*</artifactId>
         </exclusion>
       </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.calcite</groupId>
+      <artifactId>calcite-core</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.calcite.avatica</groupId>
+      <artifactId>avatica-core</artifactId>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.trino.tpch</groupId>
