@@ -12,6 +12,7 @@ import io.coppice.engine.scan.ScanCatalog;
 import io.coppice.engine.scan.ScanPlan;
 import io.coppice.engine.scan.TableScan;
 import io.coppice.fixtures.Sweep;
+import io.coppice.language.type.PlainType;
 import io.coppice.parts.row.RowCursor;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -31,6 +32,7 @@ import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.spark.sql.SparkSession;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -238,15 +240,27 @@ class AdaptersPropertyTest {
                     .toList());
       }
       boolean fine = condition.compared().stream().anyMatch(DrawnColumn::isFine);
+      boolean readsFine =
+          IntStream.range(0, table.columns().size())
+              .anyMatch(
+                  i ->
+                      table.columns().get(i).isFine()
+                          && condition.form().matches(".*[ab]" + i + "\\b.*"));
       routes.forEach(
           (name, route) -> {
             List<Object> parameters = new ArrayList<>();
             String where = " FROM t WHERE (" + condition.sql(route.dialect(), parameters) + ")";
             // Calcite's own driver cuts a finer constant before the adapter sees it.
-            boolean cuts = fine && name.equals("Calcite's driver");
+            boolean plain = name.equals("Calcite's driver");
             String above = "SELECT id" + where + UNPUSHED;
-            List<String> expected = condition.isAlikeIn(route.dialect()) && !cuts ? ids : null;
-            check(name, above + parameters, expected, cuts, () -> sorted(route, above, parameters))
+            List<String> expected =
+                condition.isAlikeIn(route.dialect()) && !(plain && fine) ? ids : null;
+            check(
+                    name,
+                    above + parameters,
+                    expected,
+                    plain && readsFine,
+                    () -> sorted(route, above, parameters))
                 .ifPresent(unpushed -> comparePushed(name, route, where, parameters, unpushed));
           });
     }
@@ -314,8 +328,15 @@ class AdaptersPropertyTest {
       List<String> expected = lines(coppice.rows(sql, List.of()));
       routes.forEach(
           (name, route) -> {
-            if (!orders || route.dialect().orders(key.type())) {
-              boolean cuts = key != null && key.isFine() && name.equals("Calcite's driver");
+            boolean plain = name.equals("Calcite's driver");
+            // With its own planner, Calcite cannot compile a merge join by a BOOLEAN that is NOT
+            // NULL.
+            boolean broken =
+                plain
+                    && sql.contains("JOIN")
+                    && key.type().withoutLowCardinality() == PlainType.BOOL;
+            if (!broken && (!orders || route.dialect().orders(key.type()))) {
+              boolean cuts = plain && key != null && key.isFine();
               check(name, sql, expected, cuts, () -> lines(route.rows(sql, List.of())));
             }
           });
@@ -381,6 +402,9 @@ class AdaptersPropertyTest {
         }
         if (!mayRefuse || !cause.toString().contains(FINER)) {
           note(route, what, cause.toString());
+          Stream.of(cause.getStackTrace())
+              .limit(12)
+              .forEach(at -> System.out.println("  at " + at));
         }
         return Optional.empty();
       }
