@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.calcite.CalciteFixture.Way;
-import io.coppice.engine.scan.TableScan;
+import io.coppice.engine.scan.ScanCatalog;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -57,13 +57,13 @@ class PushdownTest {
   /** Counts the scans that read rows: each takes one allocator. */
   private record Counting(Database database, AtomicInteger reads) implements Database {
     @Override
-    public List<String> tables() throws IOException {
-      return database.tables();
+    public ScanCatalog catalog() {
+      return database.catalog();
     }
 
     @Override
-    public TableScan scan(String table) {
-      return database.scan(table);
+    public String name() {
+      return database.name();
     }
 
     @Override
@@ -84,7 +84,8 @@ class PushdownTest {
   void aQueryScansOnceAndMayFilterOnColumnsThatItDoesNotSelect(Way way) throws SQLException {
     AtomicInteger reads = new AtomicInteger();
     CoppiceSchema schema =
-        new CoppiceSchema(new Counting(new EngineDatabase(db.engine, "default"), reads), false);
+        new CoppiceSchema(
+            new Counting(new EngineDatabase(db.engine, "default"), reads), SchemaOptions.DEFAULT);
     try (Connection calcite = CalciteFixture.connect(way, schema, "UTC")) {
       String exact = "SELECT b, k FROM t WHERE a = 3 AND k < 10";
       assertThat(plan(calcite, exact))

@@ -2,6 +2,7 @@ package io.coppice.query.scan;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.check.SmallThresholds;
 import io.coppice.engine.scan.LinkedParts;
 import io.coppice.engine.scan.ScanCatalog;
 import io.coppice.engine.scan.ScanPlan;
@@ -51,10 +52,13 @@ class OtherProcessTest {
     Path data = directory.resolve("data");
     Path file = directory.resolve("splits");
     try (ScanFixture db = new ScanFixture(data, 0)) {
-      db.run(
-          "CREATE TABLE t (k Nullable(Int8), v Int32) ENGINE = SummingMergeTree ORDER BY k DESC SETTINGS index_granularity = 1, allow_nullable_key = 1, allow_experimental_reverse_key = 1",
-          "INSERT INTO t VALUES (1, 1), (NULL, 2), (3, 3)",
-          "INSERT INTO t VALUES (3, 10), (2, 20), (NULL, 30)");
+      // A logged part needs no lease.
+      try (SmallThresholds parts = SmallThresholds.logging(false)) {
+        db.run(
+            "CREATE TABLE t (k Nullable(Int8), v Int32) ENGINE = SummingMergeTree ORDER BY k DESC SETTINGS index_granularity = 1, allow_nullable_key = 1, allow_experimental_reverse_key = 1",
+            "INSERT INTO t VALUES (1, 1), (NULL, 2), (3, 3)",
+            "INSERT INTO t VALUES (3, 10), (2, 20), (NULL, 30)");
+      }
       try (ScanPlan plan = db.engine.table("t").newScan().finalRows(true).splitBytes(1).plan()) {
         assertThat(plan.splits()).hasSize(4);
         try (ObjectOutputStream out = new ObjectOutputStream(Files.newOutputStream(file))) {
