@@ -1,6 +1,5 @@
 package io.coppice.spark;
 
-import io.coppice.base.bytes.Memory;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.NullVector;
 import org.apache.spark.sql.types.DataType;
@@ -8,6 +7,7 @@ import org.apache.spark.sql.types.Decimal;
 import org.apache.spark.sql.vectorized.ColumnVector;
 import org.apache.spark.sql.vectorized.ColumnarArray;
 import org.apache.spark.sql.vectorized.ColumnarMap;
+import org.apache.spark.unsafe.Platform;
 import org.apache.spark.unsafe.types.UTF8String;
 
 /**
@@ -42,7 +42,7 @@ class BorrowedVector extends ColumnVector {
   }
 
   static boolean bit(long address, int index) {
-    return (Memory.getByte(address + (index >>> 3)) >> (index & 7) & 1) != 0;
+    return (Platform.getByte(null, address + (index >>> 3)) >> (index & 7) & 1) != 0;
   }
 
   @Override

@@ -1,21 +1,14 @@
 package io.coppice.spark;
 
-import io.coppice.base.bytes.Memory;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import io.coppice.language.text.ByteText;
+import io.coppice.engine.scan.ValueTexts;
 import io.coppice.language.type.DataType;
-import io.coppice.parts.column.Vectors;
-import io.coppice.parts.value.TextBytes;
-import io.coppice.parts.value.ValuePrinter;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.nio.ByteBuffer;
-import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
-import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.apache.arrow.vector.FieldVector;
@@ -25,6 +18,7 @@ import org.apache.spark.sql.types.Decimal;
 import org.apache.spark.sql.vectorized.ColumnVector;
 import org.apache.spark.sql.vectorized.ColumnarArray;
 import org.apache.spark.sql.vectorized.ColumnarMap;
+import org.apache.spark.unsafe.Platform;
 import org.apache.spark.unsafe.types.UTF8String;
 
 /**
@@ -33,18 +27,6 @@ import org.apache.spark.unsafe.types.UTF8String;
  * Spark asks only for rows of the batch, so no bounds are checked.
  */
 final class ColumnViews {
-  private static final ValuePrinter.Look ISO_TIMES =
-      new ValuePrinter.Look(
-          ZoneOffset.UTC,
-          "NULL",
-          "NULL",
-          (byte) ',',
-          "true",
-          "false",
-          "iso",
-          Set.of(),
-          tuple -> Optional.empty());
-
   private final DataType type;
   private final org.apache.spark.sql.types.DataType spark;
 
@@ -68,7 +50,7 @@ final class ColumnViews {
       case UINT32 -> vector -> unsignedInts(vector, 1);
       case UINT64 -> this::unsignedLongs;
       case INT128, INT256, UINT128, UINT256, UUID, IPV4, IPV6, OPAQUE -> printed();
-      case VARIANT, DYNAMIC, JSON -> printed(ValuePrinter.jsonText(type));
+      case VARIANT, DYNAMIC, JSON -> printed();
       case DECIMAL ->
           text
               ? printed()
@@ -89,7 +71,7 @@ final class ColumnViews {
 
   /** Types whose bytes are Spark's. */
   private ColumnVector asStored(FieldVector vector) {
-    long data = Vectors.data(vector);
+    long data = vector.getDataBuffer().memoryAddress();
     return new BorrowedVector(spark, vector) {
       @Override
       public boolean getBoolean(int row) {
@@ -98,22 +80,22 @@ final class ColumnViews {
 
       @Override
       public byte getByte(int row) {
-        return Memory.getByte(data + row);
+        return Platform.getByte(null, data + row);
       }
 
       @Override
       public short getShort(int row) {
-        return Memory.getShort(data + 2L * row);
+        return Platform.getShort(null, data + 2L * row);
       }
 
       @Override
       public int getInt(int row) {
-        return Memory.getInt(data + 4L * row);
+        return Platform.getInt(null, data + 4L * row);
       }
 
       @Override
       public long getLong(int row) {
-        return Memory.getLong(data + 8L * row);
+        return Platform.getLong(null, data + 8L * row);
       }
 
       @Override
@@ -130,16 +112,16 @@ final class ColumnViews {
 
   /** UInt8 as short, UInt16 as int and BFloat16 as float. */
   private ColumnVector widened(FieldVector vector) {
-    long data = Vectors.data(vector);
+    long data = vector.getDataBuffer().memoryAddress();
     return new BorrowedVector(spark, vector) {
       @Override
       public short getShort(int row) {
-        return (short) (Memory.getByte(data + row) & 0xFF);
+        return (short) (Platform.getByte(null, data + row) & 0xFF);
       }
 
       @Override
       public int getInt(int row) {
-        return Memory.getShort(data + 2L * row) & 0xFFFF;
+        return Platform.getShort(null, data + 2L * row) & 0xFFFF;
       }
 
       @Override
@@ -150,21 +132,21 @@ final class ColumnViews {
   }
 
   private ColumnVector unsignedInts(FieldVector vector, long factor) {
-    long data = Vectors.data(vector);
+    long data = vector.getDataBuffer().memoryAddress();
     return new BorrowedVector(spark, vector) {
       @Override
       public long getLong(int row) {
-        return Integer.toUnsignedLong(Memory.getInt(data + 4L * row)) * factor;
+        return Integer.toUnsignedLong(Platform.getInt(null, data + 4L * row)) * factor;
       }
     };
   }
 
   private ColumnVector seconds(FieldVector vector) {
-    long data = Vectors.data(vector);
+    long data = vector.getDataBuffer().memoryAddress();
     return new BorrowedVector(spark, vector) {
       @Override
       public long getLong(int row) {
-        return Memory.getInt(data + 4L * row) * 1_000_000L;
+        return Platform.getInt(null, data + 4L * row) * 1_000_000L;
       }
     };
   }
@@ -172,47 +154,49 @@ final class ColumnViews {
   private Function<FieldVector, ColumnVector> micros(int scale) {
     long factor = BigInteger.TEN.pow(SparkTypes.MICROS_SCALE - scale).longValue();
     return vector -> {
-      long data = Vectors.data(vector);
+      long data = vector.getDataBuffer().memoryAddress();
       return new BorrowedVector(spark, vector) {
         @Override
         public long getLong(int row) {
-          return Math.multiplyExact(Memory.getLong(data + 8L * row), factor);
+          return Math.multiplyExact(Platform.getLong(null, data + 8L * row), factor);
         }
       };
     };
   }
 
   private ColumnVector unsignedLongs(FieldVector vector) {
-    long data = Vectors.data(vector);
-    return new BorrowedVector(spark, vector) {
-      @Override
-      public Decimal getDecimal(int row, int precision, int scale) {
-        return isNullAt(row) ? null : decimal(0, Memory.getLong(data + 8L * row), precision, scale);
-      }
-    };
-  }
-
-  private ColumnVector smallDecimals(FieldVector vector) {
-    long data = Vectors.data(vector);
+    long data = vector.getDataBuffer().memoryAddress();
     return new BorrowedVector(spark, vector) {
       @Override
       public Decimal getDecimal(int row, int precision, int scale) {
         return isNullAt(row)
             ? null
-            : Decimal.createUnsafe(Memory.getLong(data + 16L * row), precision, scale);
+            : decimal(0, Platform.getLong(null, data + 8L * row), precision, scale);
+      }
+    };
+  }
+
+  private ColumnVector smallDecimals(FieldVector vector) {
+    long data = vector.getDataBuffer().memoryAddress();
+    return new BorrowedVector(spark, vector) {
+      @Override
+      public Decimal getDecimal(int row, int precision, int scale) {
+        return isNullAt(row)
+            ? null
+            : Decimal.createUnsafe(Platform.getLong(null, data + 16L * row), precision, scale);
       }
     };
   }
 
   private ColumnVector largeDecimals(FieldVector vector) {
-    long data = Vectors.data(vector);
+    long data = vector.getDataBuffer().memoryAddress();
     return new BorrowedVector(spark, vector) {
       @Override
       public Decimal getDecimal(int row, int precision, int scale) {
         long at = data + 16L * row;
         return isNullAt(row)
             ? null
-            : decimal(Memory.getLong(at + 8), Memory.getLong(at), precision, scale);
+            : decimal(Platform.getLong(null, at + 8), Platform.getLong(null, at), precision, scale);
       }
     };
   }
@@ -227,8 +211,8 @@ final class ColumnViews {
   }
 
   private ColumnVector strings(FieldVector vector) {
-    long data = Vectors.data(vector);
-    long offsets = Vectors.offsets(vector);
+    long data = vector.getDataBuffer().memoryAddress();
+    long offsets = vector.getOffsetBuffer().memoryAddress();
     return new BorrowedVector(spark, vector) {
       @Override
       public UTF8String getUTF8String(int row) {
@@ -246,11 +230,11 @@ final class ColumnViews {
   }
 
   private static int start(long offsets, int row) {
-    return Memory.getInt(offsets + 4L * row);
+    return Platform.getInt(null, offsets + 4L * row);
   }
 
   private ColumnVector fixedStrings(FieldVector vector) {
-    long data = Vectors.data(vector);
+    long data = vector.getDataBuffer().memoryAddress();
     int width = type.widthBytes();
     return new BorrowedVector(spark, vector) {
       @Override
@@ -267,17 +251,20 @@ final class ColumnViews {
     int mask = narrow ? 0xFF : 0xFFFF;
     UTF8String[] names = new UTF8String[mask + 1];
     for (DataType.EnumType.Entry entry : enumeration.entries()) {
-      names[entry.value() & mask] = UTF8String.fromBytes(ByteText.bytes(entry.name()));
+      names[entry.value() & mask] = UTF8String.fromBytes(ValueTexts.encode(entry.name()));
     }
     return vector -> {
-      long data = Vectors.data(vector);
+      long data = vector.getDataBuffer().memoryAddress();
       return new BorrowedVector(spark, vector) {
         @Override
         public UTF8String getUTF8String(int row) {
           if (isNullAt(row)) {
             return null;
           }
-          int number = narrow ? Memory.getByte(data + row) : Memory.getShort(data + 2L * row);
+          int number =
+              narrow
+                  ? Platform.getByte(null, data + row)
+                  : Platform.getShort(null, data + 2L * row);
           if (names[number & mask] == null) {
             throw EngineException.of(
                 ErrorCode.UNKNOWN_ELEMENT_OF_ENUM,
@@ -293,11 +280,7 @@ final class ColumnViews {
 
   /** Types that Spark lacks, as their text. */
   private Function<FieldVector, ColumnVector> printed() {
-    return printed(ValuePrinter.of(type, ValuePrinter.Style.PLAIN, ISO_TIMES));
-  }
-
-  private Function<FieldVector, ColumnVector> printed(ValuePrinter printer) {
-    TextBytes text = new TextBytes();
+    ValueTexts texts = ValueTexts.of(type);
     boolean emptyIsNull = type.isVariantOrDynamic();
     return vector ->
         new BorrowedVector(spark, vector) {
@@ -325,16 +308,14 @@ final class ColumnViews {
             if (isNullAt(row)) {
               return null;
             }
-            text.clear();
-            printer.append(vector, row, text);
-            return UTF8String.fromBytes(text.toByteArray());
+            return UTF8String.fromBytes(texts.get(vector, row));
           }
         };
   }
 
   private Function<FieldVector, ColumnVector> arrays(Function<FieldVector, ColumnVector> element) {
     return vector -> {
-      long offsets = Vectors.offsets(vector);
+      long offsets = vector.getOffsetBuffer().memoryAddress();
       ColumnVector elements = element.apply(vector.getChildrenFromFields().get(0));
       return new BorrowedVector(spark, vector) {
         @Override
@@ -349,7 +330,7 @@ final class ColumnViews {
   private Function<FieldVector, ColumnVector> maps(
       Function<FieldVector, ColumnVector> key, Function<FieldVector, ColumnVector> value) {
     return vector -> {
-      long offsets = Vectors.offsets(vector);
+      long offsets = vector.getOffsetBuffer().memoryAddress();
       List<FieldVector> pair = vector.getChildrenFromFields().get(0).getChildrenFromFields();
       ColumnVector keys = key.apply(pair.get(0));
       ColumnVector values = value.apply(pair.get(1));

@@ -11,7 +11,6 @@ import io.coppice.language.parse.Parser;
 import io.coppice.language.statement.Backup;
 import io.coppice.language.statement.BackupLocation;
 import io.coppice.language.statement.TableName;
-import io.coppice.query.system.Secrets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -71,6 +70,9 @@ record Options(Map<String, String> values) {
               + "|(?i:checkpointLocation|queryName)");
 
   private static final Pattern S3_CALL = Pattern.compile("(?is)\\s*S3\\s*\\(.*");
+
+  /** The arguments of a call, or the user or query of a URL. */
+  private static final Pattern MAY_HAVE_KEYS = Pattern.compile("[(@?]");
 
   static final Options NONE = new Options(Map.of());
 
@@ -147,7 +149,9 @@ record Options(Map<String, String> values) {
         ErrorCode.BAD_ARGUMENTS,
         "the option %s is '%s', expected %s",
         name,
-        Secrets.mask(text(name).orElse("")),
+        text(name)
+            .map(value -> MAY_HAVE_KEYS.matcher(value).find() ? "[HIDDEN]" : value)
+            .orElse(""),
         expected);
   }
 

@@ -4,7 +4,6 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.PartImport;
 import io.coppice.language.parse.Parser;
-import io.coppice.language.setting.InsertKeys;
 import io.coppice.server.BulkLoad;
 import io.coppice.server.ReplicaLinks;
 import io.coppice.server.ServerConfig;
@@ -38,7 +37,7 @@ record ReplicatedDestination(Options options, Overwrite overwrite) implements De
             options.text("create").map(Parser::createTable),
             (int) options.number("quorum", 1, Short.MAX_VALUE, 1),
             options.flag("ignoreViews", false)
-                ? Map.of(InsertKeys.MATERIALIZED_VIEWS_IGNORE_ERRORS.name(), "1")
+                ? Map.of("materialized_views_ignore_errors", "1")
                 : Map.of());
     Duration timeout =
         Duration.ofMillis(

@@ -3,8 +3,8 @@ package io.coppice.spark;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.RequiredValues;
+import io.coppice.engine.scan.ValueTexts;
 import io.coppice.language.statement.Column.DefaultKind;
-import io.coppice.language.text.ByteText;
 import io.coppice.language.type.DataType.TupleType;
 import io.coppice.parts.row.JsonText;
 import io.coppice.parts.row.RowBuffer;
@@ -156,12 +156,12 @@ final class RowValues {
     } else if (from instanceof StructType struct && to instanceof TupleType tuple) {
       return tuple(struct, tuple);
     } else if (from instanceof StringType && to.isSemiStructured()) {
-      return (row, i) -> new JsonText(ByteText.of(row.getUTF8String(i).getBytes()));
+      return (row, i) -> new JsonText(ValueTexts.decode(row.getUTF8String(i).getBytes()));
     } else if (from instanceof StringType) {
       boolean bytes = to.isStringOrFixedString() || to.isAggregate();
       return bytes
           ? (row, i) -> row.getUTF8String(i).getBytes()
-          : (row, i) -> ByteText.of(row.getUTF8String(i).getBytes());
+          : (row, i) -> ValueTexts.decode(row.getUTF8String(i).getBytes());
     } else if (from instanceof DecimalType type) {
       return (row, i) -> row.getDecimal(i, type.precision(), type.scale()).toJavaBigDecimal();
     } else if (from.equals(DataTypes.TimestampType) && to.isWithoutZone()) {

@@ -21,6 +21,12 @@ class QueryLayerExamplesTest {
   }
 
   @Test
+  void aSmallAdapterJoinsTwoTablesOfOneSnapshot() throws Exception {
+    assertThat(ForkedJvm.run(SmallQueryLayer.class, 256, 128, directory.toString()))
+        .contains("{Acme=6.5, Globex=3.0}");
+  }
+
+  @Test
   void duckDbReadsTheLatestRowsThroughArrow() throws Exception {
     List<String> flags = List.of("--add-opens=java.base/java.nio=ALL-UNNAMED");
     assertThat(ForkedJvm.run(flags, DuckDbOverArrow.class, 256, 128, directory.toString()))
