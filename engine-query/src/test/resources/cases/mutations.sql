@@ -322,6 +322,7 @@ SELECT v FROM t ORDER BY k;
 -- 0
 
 -- case apply_deleted_mask: marked rows go, in one partition or all
+-- usual thresholds: it lists parts, among which a small DELETE would leave a patch
 CREATE TABLE t (p Int8, k Int8) ENGINE = MergeTree PARTITION BY p ORDER BY k SETTINGS max_bytes_to_merge_at_max_space_in_pool = 1;
 INSERT INTO t VALUES (1, 1), (1, 2), (2, 1), (2, 2), (3, 2);
 DELETE FROM t WHERE k = 1;

@@ -185,6 +185,7 @@ SELECT sum(v) FROM t SETTINGS force_optimize_projection = 1;
 -- 6
 
 -- case projection_deletes_and_patches: rows that are deleted or updated by a patch do not come from a projection
+-- usual thresholds: it lists parts, among which a small DELETE would leave a patch
 CREATE TABLE t (k Int8, v Int8, w Int8, PROJECTION p (SELECT sum(v))) ENGINE = MergeTree ORDER BY k SETTINGS enable_block_number_column = 1, enable_block_offset_column = 1, lightweight_mutation_projection_mode = 'rebuild';
 INSERT INTO t VALUES (1, 1, 0), (2, 2, 0), (3, 4, 0), (4, 8, 0);
 DELETE FROM t WHERE k = 1;

@@ -32,6 +32,9 @@ final class Arithmetic {
       if (!function.equals("plus") && !function.equals("minus")) {
         throw Refusals.types(function, a, b);
       }
+      if (function.equals("minus") && isBareNumber(right) && a.type().isInstant()) {
+        throw Refusals.unsupported("a time minus a text without a unit; write an INTERVAL");
+      }
       return new Times(calls).shifted(function, a, b);
     }
     if (a.type().isTimeOrTime64() || b.type().isTimeOrTime64()) {
@@ -65,6 +68,10 @@ final class Arithmetic {
     return type.isDecimal()
         ? decimal(function, a, b)
         : integer(function, a, b, Types.signed(Types.signedBytes(type)));
+  }
+
+  private static boolean isBareNumber(Value literal) {
+    return literal.text().filter(text -> text.matches("\\s*[-+]?[0-9.]+\\s*")).isPresent();
   }
 
   private static boolean isNonZero(Value literal) {
