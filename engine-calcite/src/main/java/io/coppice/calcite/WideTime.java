@@ -9,6 +9,7 @@ import java.math.RoundingMode;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
+import java.time.temporal.ChronoField;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -123,7 +124,7 @@ final class WideTime {
   }
 
   static BigDecimal of(Instant time) {
-    return of(time.toEpochMilli(), time.getNano());
+    return of(time.toEpochMilli(), time.get(ChronoField.NANO_OF_SECOND));
   }
 
   static Instant instant(BigDecimal wide) {
@@ -141,7 +142,7 @@ final class WideTime {
 
   /** The milliseconds of a time that has no finer digits. */
   static long wholeMillis(Instant time) {
-    if (time.getNano() % 1_000_000 != 0) {
+    if (time.get(ChronoField.NANO_OF_SECOND) % 1_000_000 != 0) {
       throw EngineException.of(
           ErrorCode.VALUE_IS_OUT_OF_RANGE_OF_DATA_TYPE,
           "the time %s is finer than the milliseconds in which Calcite computes here; with"

@@ -241,7 +241,7 @@ public final class Transaction implements AutoCloseable {
                 ended = true;
                 committing = all.isReplicated();
                 if (!committing) {
-                  all.commit();
+                  commitPlain(all);
                 }
                 return all;
               });
@@ -252,6 +252,16 @@ public final class Transaction implements AutoCloseable {
       throw shown.apply(e);
     } finally {
       close();
+    }
+  }
+
+  private static void commitPlain(WriteSet writes) throws IOException {
+    try {
+      writes.commit();
+    } catch (EngineException e) {
+      throw e.code() == ErrorCode.UNKNOWN_STATUS_OF_INSERT
+          ? new EngineException(ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION, e.getMessage(), e)
+          : e;
     }
   }
 

@@ -1375,11 +1375,10 @@ public final class PartSet {
         }
         part.follow(covered.subList(before, covered.size()), change);
       }
-      prepared.stream()
-          .map(part -> part.cells)
-          .filter(Objects::nonNull)
-          .distinct()
-          .forEach(cells -> removals = removals.append(Removal.of(cells)));
+      for (ChangedCells cells :
+          prepared.stream().map(part -> part.cells).filter(Objects::nonNull).distinct().toList()) {
+        removals = removals.append(Removal.of(cells));
+      }
       for (Part part : prepared) {
         part.cells = null;
         part.change = part.change < 0 ? change : part.change;

@@ -110,9 +110,10 @@ class SmallChangesTest {
   }
 
   private void work() throws IOException {
-    for (Optional<BackgroundTask> task;
-        (task = engine.table("t").storage().nextWork()).isPresent(); ) {
+    Optional<BackgroundTask> task = engine.table("t").storage().nextWork();
+    while (task.isPresent()) {
       finish(task.get());
+      task = engine.table("t").storage().nextWork();
     }
     engine.table("t").storage().clean();
   }

@@ -67,7 +67,10 @@ class SettingKeysTest {
           Map.entry("DdlSection", "a key of the configuration"),
           Map.entry("CoppiceSchemaFactory", "an operand of Calcite's model"),
           Map.entry("Options", "an option of Spark"),
-          Map.entry("Pushdown", "an option of Spark"));
+          Map.entry("Pushdown", "an option of Spark"),
+          Map.entry("RowSink", "an adapter, which has only the public API"),
+          Map.entry("TaskWriter", "an adapter, which has only the public API"),
+          Map.entry("ReplicatedDestination", "an adapter, which has only the public API"));
 
   private static Stream<SettingKey<?>> keys() {
     return Stream.of(SettingTopic.ofQueries(), SettingTopic.ofTables())

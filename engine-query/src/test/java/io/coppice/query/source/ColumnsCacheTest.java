@@ -300,7 +300,6 @@ class ColumnsCacheTest {
     for (String statement :
         List.of(
             "OPTIMIZE TABLE t FINAL",
-            "UPDATE t SET w = v WHERE 1",
             "ALTER TABLE t UPDATE w = v WHERE 1 SETTINGS mutations_sync = 1")) {
       assertThatThrownBy(() -> sql(statement)).as(statement).hasMessageContaining("v.bin");
     }
@@ -313,6 +312,13 @@ class ColumnsCacheTest {
               sql("SELECT sum(v) FROM copy");
             })
         .hasMessageContaining("v.bin");
+  }
+
+  @Test
+  void anUpdateThatWritesAPatchReadsAsAQueryDoes() throws IOException {
+    heat("SELECT sum(k), sum(v) FROM t");
+    assertThat(hitsOf("UPDATE t SET w = v WHERE k = 5")).isPositive();
+    assertThat(sql("SELECT w = intHash64(5) FROM t WHERE k = 5" + OFF)).isEqualTo("1");
   }
 
   @Test

@@ -75,7 +75,7 @@ class ActionListTest {
           new Exemption(
               "Engine.(disks|objectStorage|storagePolic\\w+|diskUsage|backups|reconfiguration|distribution|replication|requireReplication"
                   + "|backgroundPool|columnCache|allocator|takenBytes|uptime|config|databases|databaseEntries|metadataPath|statistics"
-                  + "|asyncInserts|tables?|storages?|unserved\\w*|tableName|find\\w+|requireOpen)"
+                  + "|asyncInserts|scanCatalog|tables?|storages?|unserved\\w*|tableName|find\\w+|requireOpen)"
                   + "|Table.(name|definition|schema|create|uuid|directory|storagePolicy|dataPaths|diskOf|loadReport|replica|restoring"
                   + "|producers|unknownProducers|scan|newScan|scanConsistent|parts|activeParts|allParts|rowCount|moves|merges|totals"
                   + "|explainMerges|mutations)"

@@ -282,7 +282,9 @@ public final class Redo {
         disk.syncDirectory("");
         AtomicFile.write(disk, MARKER, MARKER_TEXT);
       }
-      log = RedoLog.create(disk, ++number, first.toByteArray(), fence);
+      long next = number + 1;
+      number = next;
+      log = RedoLog.create(disk, next, first.toByteArray(), fence);
       inDoubt = false;
       forgotten.clear();
       Cleanup.run("delete the former redo log", () -> deleteLogsBut(number));

@@ -132,6 +132,7 @@ public final class TableUpdates {
         && PatchLimits.allow(table, table.present(), active, update);
   }
 
+  @SuppressWarnings("LockNotBeforeTry") // the write lock is exchanged for the read lock
   private boolean attemptIfFew(
       Alter.Update update, Map<String, Literal> settings, ChangedRows changed) throws IOException {
     RowPlaces places = new RowPlaces(table, List.of(update), settings);
