@@ -2,10 +2,12 @@ package io.coppice.spark;
 
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.spark.SparkContext;
+import org.apache.spark.TaskContext;
 import org.apache.spark.scheduler.ExternalClusterManager;
 import org.apache.spark.scheduler.SchedulerBackend;
 import org.apache.spark.scheduler.TaskScheduler;
@@ -38,6 +40,15 @@ public final class OwnExecutors implements ExternalClusterManager {
   @Override
   public void initialize(TaskScheduler scheduler, SchedulerBackend backend) {
     ((TaskSchedulerImpl) scheduler).initialize(backend);
+  }
+
+  /** Whether the running attempt of a write has finished a part. */
+  static boolean hasPart(String staging) {
+    String attempt = TaskContext.getPartitionId() + "-" + TaskContext.get().taskAttemptId();
+    return Sparks.names(Path.of(staging)).stream()
+        .map(job -> Path.of(staging, job, attempt))
+        .filter(Files::isDirectory)
+        .anyMatch(own -> Sparks.names(own).stream().anyMatch(name -> name.startsWith("all_")));
   }
 
   /** Starts an executor with one core. The caller ends it. */

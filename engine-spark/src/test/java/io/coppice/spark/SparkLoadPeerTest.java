@@ -16,7 +16,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.apache.spark.TaskContext;
 import org.apache.spark.sql.DataFrameWriter;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
@@ -101,7 +100,9 @@ class SparkLoadPeerTest {
     String stagingName = staging.toString();
     UDF1<Long, Long> stall =
         key -> {
-          if (ProcessHandle.current().pid() == victim && key % 64 == 0 && hasPart(stagingName)) {
+          if (ProcessHandle.current().pid() == victim
+              && key % 64 == 0
+              && OwnExecutors.hasPart(stagingName)) {
             Files.createFile(Path.of(stalled));
             Sparks.await("the kill", () -> false);
           }
@@ -125,15 +126,6 @@ class SparkLoadPeerTest {
     System.out.println("18.16.1 has " + loaded);
     assertThat(loaded.replace('\t', '|'))
         .isEqualTo(Sql.run(directory.resolve("source"), sums + "l").get(0));
-  }
-
-  /** Whether this attempt has finished a part. */
-  private static boolean hasPart(String staging) {
-    String attempt = TaskContext.getPartitionId() + "-" + TaskContext.get().taskAttemptId();
-    return Sparks.names(Path.of(staging)).stream()
-        .map(job -> Path.of(staging, job, attempt))
-        .filter(Files::isDirectory)
-        .anyMatch(own -> Sparks.names(own).stream().anyMatch(name -> name.startsWith("all_")));
   }
 
   private void whenALoadIsRepeated() {

@@ -50,9 +50,11 @@ public class SparkScan {
           """
           SELECT sum(l_extendedprice * l_discount) FROM lineitem
           WHERE l_shipdate BETWEEN '1994-01-01' AND '1994-12-31'
-            AND l_discount BETWEEN 0.05 AND 0.07 AND l_quantity < 24""");
+            AND l_discount BETWEEN 0.05 AND 0.07 AND l_quantity < 24""",
+          "range",
+          "SELECT bit_xor(xxhash64(*)) FROM lineitem WHERE l_orderkey BETWEEN 3000000 AND 3010000");
 
-  @Param({"all", "numbers", "strings", "q6"})
+  @Param({"all", "numbers", "strings", "q6", "range"})
   public String query;
 
   @Param({"coppice", "parquet"})
