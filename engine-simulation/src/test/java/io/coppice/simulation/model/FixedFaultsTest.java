@@ -51,6 +51,18 @@ class FixedFaultsTest {
         """);
   }
 
+  @Test
+  void aNullBecomesTheDefaultWhenItsColumnIsNoLongerNullable() {
+    Search.requirePasses(
+        """
+        plain tables on 1 machine, seed 8100227
+        a> CREATE TABLE t (k Int32, v Int32, s Int32, m Nullable(Int32)) ENGINE = MergeTree() PARTITION BY k % 2 ORDER BY k
+        a> INSERT INTO t (k, v, s) VALUES (22, 2, 4)
+        a> ALTER TABLE t MODIFY COLUMN m DEFAULT 1
+        a> ALTER TABLE t MODIFY COLUMN m Int64
+        """);
+  }
+
   /** The retry could not give its staged parts the name that an older directory had. */
   @Test
   void aRestoreResumesBesideADirectoryThatAPowerCutBroughtBack() {

@@ -156,12 +156,21 @@ final class SchemaActions {
     table.changeIds(id -> !id.identity().contains("#"), InsertId.Use::uncertain);
   }
 
-  /** Stored values stay as they are, so the engine must refuse a type that cannot hold them. */
+  /**
+   * A NULL that the new type cannot hold becomes the default. Other stored values stay as they are,
+   * so the engine must refuse a type that cannot hold them.
+   */
   private static void convert(Change change) {
     ModelTable table = change.table();
     Field old = table.schema.field(change.get("storedColumn"));
     Field field = new Field(old.name(), change.get("type"), old.kind(), old.formula(), old.ttl());
-    table.alter(table.schema.with(field), UnaryOperator.identity());
+    Schema altered = table.schema.with(field);
+    table.alter(
+        altered,
+        row ->
+            !field.nullable() && row.cells().getOrDefault(field.name(), 0L) == Row.NULL
+                ? row.with(field.name(), altered.defaultValue(row, field.name()))
+                : row);
   }
 
   /** Only a new ALIAS changes stored values: those of the MATERIALIZED columns that read it. */
