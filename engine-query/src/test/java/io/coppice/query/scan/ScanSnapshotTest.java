@@ -15,7 +15,9 @@ import io.coppice.engine.scan.ScanPlan;
 import io.coppice.engine.scan.ScanSnapshot;
 import io.coppice.engine.scan.TableScan;
 import io.coppice.language.statement.TableName;
+import io.coppice.parts.table.ColumnDefinition;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -175,6 +177,85 @@ class ScanSnapshotTest {
       }
       assertThatThrownBy(() -> catalog.newScan("default", "plain"))
           .hasMessageContaining("its engine is View");
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aMaterializedViewHasItsOwnColumns(Source source) throws IOException {
+    try (ScanFixture db = new ScanFixture(directory, 0)) {
+      createTables(db);
+      db.run(
+          "CREATE TABLE wide (id Int8, k Int32, v Int64) ENGINE = MergeTree ORDER BY (id, k)",
+          "CREATE MATERIALIZED VIEW turned TO wide AS SELECT v, k FROM a",
+          "INSERT INTO a VALUES (5, 6)");
+      ScanCatalog catalog = source.of(db);
+      TableName view = TableName.of("turned");
+      try (ScanSnapshot snapshot = catalog.snapshot(List.of(view))) {
+        for (TableScan scan :
+            List.of(catalog.newScan("default", "turned"), snapshot.newScan(view))) {
+          assertThat(rows(db, scan))
+              .containsExactly("6|5")
+              .isEqualTo(db.run("SELECT * FROM turned"));
+          assertThat(scan.selectable()).map(ColumnDefinition::name).containsExactly("v", "k");
+          assertThat(scan.sortingKey()).isEmpty();
+        }
+      }
+    }
+  }
+
+  @Test
+  void aScanOfADirectoryReadsNoOtherDefinition() throws IOException {
+    try (ScanFixture db = new ScanFixture(directory, 0)) {
+      createTables(db);
+      db.run("CREATE TABLE other AS a");
+      try (Stream<Path> files = Files.walk(directory.resolve("store"))) {
+        Path other = files.filter(file -> file.endsWith("other.sql")).findAny().orElseThrow();
+        try (RandomAccessFile file = new RandomAccessFile(other.toFile(), "rw")) {
+          file.setLength(65 << 20); // too large to be read
+        }
+      }
+      ScanCatalog catalog = ScanCatalog.ofDirectory(directory);
+      assertThat(catalog.databases()).contains("default");
+      assertThat(rows(db, catalog.newScan("default", "a"))).hasSize(3);
+      assertThat(total(db, catalog)).isEqualTo(600);
+    }
+  }
+
+  @ParameterizedTest
+  @Tag("extended")
+  @ValueSource(
+      strings = {
+        "CREATE TABLE c AS a; RENAME TABLE c TO d; DROP TABLE d SYNC",
+        "CREATE DATABASE x; CREATE TABLE x.c AS a; DROP DATABASE x SYNC",
+        "CREATE OR REPLACE TABLE b ENGINE = MergeTree ORDER BY k AS SELECT * FROM a",
+        "CREATE TABLE c AS a; INSERT INTO c SELECT * FROM a; RENAME TABLE b TO d, c TO b; DROP TABLE d SYNC"
+      })
+  void aDirectoryIsReadWhileTablesComeAndGo(String statements) throws Exception {
+    try (ScanFixture db = new ScanFixture(directory, 0)) {
+      createTables(db);
+      ScanCatalog catalog = ScanCatalog.ofDirectory(directory);
+      CompletableFuture<Void> writer =
+          CompletableFuture.runAsync(() -> repeat(db, statements.split("; ")));
+      try {
+        do {
+          assertThat(catalog.tables("default")).contains("a");
+          assertThat(catalog.newScan("default", "b").selectable()).hasSize(2);
+          assertThat(total(db, catalog)).isEqualTo(600);
+        } while (!writer.isDone());
+      } finally {
+        writer.get();
+      }
+    }
+  }
+
+  private static void repeat(ScanFixture db, String... statements) {
+    try {
+      for (int i = 0; i < 200; i++) {
+        db.run(statements);
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 

@@ -20,6 +20,7 @@ import io.coppice.replicated.health.Watermark;
 import io.coppice.replicated.transaction.StoredTransactions;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -52,22 +53,42 @@ final class DirectoryCatalog extends ScanCatalog {
     this.leasing = leasing;
   }
 
-  private Catalog catalog() throws IOException {
+  /** Begins again if a definition goes between the listing and its read. */
+  private Catalog catalog(Disk definitions) throws IOException {
     if (!Files.isDirectory(root.resolve("metadata"))) {
       throw EngineException.of(
           ErrorCode.FILE_DOESNT_EXIST, "%s is not a data directory: it has no metadata/", root);
     }
-    return Catalog.load(disk, Links.below(root), UUID::randomUUID, true, any -> true);
+    for (int attempt = 1; ; attempt++) {
+      try {
+        return Catalog.load(definitions, Links.below(root), UUID::randomUUID, true, any -> true);
+      } catch (NoSuchFileException gone) {
+        if (attempt == MAX_ATTEMPTS) {
+          throw gone;
+        }
+      }
+    }
   }
 
   @Override
   public List<String> databases() throws IOException {
-    return catalog().databases().stream().map(DatabaseEntry::name).toList();
+    return catalog(SomeDefinitions.of(disk, Set.of())).databases().stream()
+        .map(DatabaseEntry::name)
+        .toList();
   }
 
   @Override
   ScanNames names() throws IOException {
-    Catalog catalog = catalog();
+    return names(catalog(disk));
+  }
+
+  /** Has at least these names. Only a view or an error needs the other definitions. */
+  private ScanNames names(Set<TableName> wanted) throws IOException {
+    ScanNames some = names(catalog(SomeDefinitions.of(disk, wanted)));
+    return wanted.stream().allMatch(some::isTable) ? some : names();
+  }
+
+  private ScanNames names(Catalog catalog) {
     List<String> databases = catalog.databases().stream().map(DatabaseEntry::name).toList();
     return new ScanNames(
         root.toString(),
@@ -88,7 +109,8 @@ final class DirectoryCatalog extends ScanCatalog {
     return new ScanSource() {
       @Override
       public Described describe() throws IOException {
-        return described(names().holder(name).create());
+        ScanNames.Found found = names(Set.of(name)).find(name);
+        return described(found.holder().create()).showing(found.shown());
       }
 
       @Override
@@ -134,54 +156,73 @@ final class DirectoryCatalog extends ScanCatalog {
         root);
   }
 
-  private Map<TableName, TableEntry> entries(Set<TableName> tables) throws IOException {
-    ScanNames names = names();
-    return tables.stream().collect(Collectors.toMap(name -> name, names::holder));
+  private Map<TableName, ScanNames.Found> entries(Set<TableName> tables) throws IOException {
+    ScanNames names = names(tables);
+    return tables.stream().collect(Collectors.toMap(name -> name, names::find));
   }
 
-  private Map<UUID, TableDirectories> list(Map<TableName, TableEntry> entries) throws IOException {
+  private Map<UUID, TableDirectories> list(Map<TableName, ScanNames.Found> entries)
+      throws IOException {
     Map<UUID, TableDirectories> listed = new HashMap<>();
-    for (TableEntry entry : entries.values()) {
-      listed.put(entry.uuid(), TableDirectories.list(root, entry));
+    for (ScanNames.Found found : entries.values()) {
+      listed.put(found.holder().uuid(), TableDirectories.list(root, found.holder()));
     }
     return listed;
   }
 
   /** Empty if a table has changed meanwhile. */
   private <T> Optional<T> attempt(Set<TableName> tables, Use<T> use) throws IOException {
-    Map<TableName, TableEntry> entries = entries(tables);
-    Map<UUID, TableDirectories> listed = list(entries);
+    Map<TableName, ScanNames.Found> entries = entries(tables);
+    Map<UUID, TableDirectories> listed = Map.of();
+    try {
+      listed = list(entries);
+      Optional<Map<TableName, ListedTable>> found = read(entries, listed);
+      return found.isEmpty() || hasChanged(entries)
+          ? Optional.empty()
+          : Optional.of(use.of(found.get()));
+    } catch (IOException | EngineException e) {
+      if (hasChanged(entries) || hasLost(listed, list(entries))) {
+        return Optional.empty();
+      }
+      throw e;
+    }
+  }
+
+  private boolean hasChanged(Map<TableName, ScanNames.Found> entries) throws IOException {
+    return Catalog.changing(disk) || !entries.equals(entries(entries.keySet()));
+  }
+
+  private static boolean hasLost(
+      Map<UUID, TableDirectories> then, Map<UUID, TableDirectories> now) {
+    return then.keySet().stream().anyMatch(table -> !now.get(table).keeps(then.get(table)));
+  }
+
+  /** Empty unless the directories still have what was listed. */
+  private Optional<Map<TableName, ListedTable>> read(
+      Map<TableName, ScanNames.Found> entries, Map<UUID, TableDirectories> listed)
+      throws IOException {
     Supplier<RedoRecords.Contents> copied = RedoRecords.copy(disk);
     Map<UUID, Optional<List<String>>> committed = committed(entries, listed);
     if (Catalog.changing(disk) || !listed.equals(list(entries))) {
       return Optional.empty();
     }
     RedoRecords.Contents log = copied.get();
-    try {
-      Map<TableName, ListedTable> found = new HashMap<>();
-      for (TableName name : tables) {
-        TableEntry entry = entries.get(name);
-        TableDirectories directories = listed.get(entry.uuid()).with(log);
-        Set<String> shown = new TreeSet<>(directories.logged().keySet());
-        shown.addAll(committed.get(entry.uuid()).orElseThrow(() -> behind(name)));
-        found.put(
-            name, ListedTable.read(described(entry.create()), directories, List.copyOf(shown)));
-      }
-      return Catalog.changing(disk) || !entries.equals(entries(tables))
-          ? Optional.empty()
-          : Optional.of(use.of(found));
-    } catch (IOException | EngineException e) {
-      Map<UUID, TableDirectories> now = list(entries);
-      if (listed.keySet().stream().allMatch(table -> now.get(table).keeps(listed.get(table)))) {
-        throw e;
-      }
-      return Optional.empty();
+    Map<TableName, ListedTable> found = new HashMap<>();
+    for (TableName name : entries.keySet()) {
+      TableEntry entry = entries.get(name).holder();
+      TableDirectories directories = listed.get(entry.uuid()).with(log);
+      Set<String> shown = new TreeSet<>(directories.logged().keySet());
+      shown.addAll(committed.get(entry.uuid()).orElseThrow(() -> behind(name)));
+      ScanSource.Described table = described(entry.create()).showing(entries.get(name).shown());
+      found.put(name, ListedTable.read(table, directories, List.copyOf(shown)));
     }
+    return Optional.of(found);
   }
 
   /** The entries of each table without those of unfinished commits; empty if rows are missing. */
   private Map<UUID, Optional<List<String>>> committed(
-      Map<TableName, TableEntry> entries, Map<UUID, TableDirectories> listed) throws IOException {
+      Map<TableName, ScanNames.Found> entries, Map<UUID, TableDirectories> listed)
+      throws IOException {
     Set<String> unfinished =
         new CommitRecords(
                 disk,
@@ -193,7 +234,8 @@ final class DirectoryCatalog extends ScanCatalog {
             .halfCommitted()
             .parts();
     Map<UUID, Optional<List<String>>> committed = new HashMap<>();
-    for (TableEntry entry : entries.values()) {
+    for (ScanNames.Found found : entries.values()) {
+      TableEntry entry = found.holder();
       TableDirectories own = listed.get(entry.uuid());
       List<String> all = new ArrayList<>(own.allNames());
       all.removeIf(name -> unfinished.contains(own.store() + "/" + name));

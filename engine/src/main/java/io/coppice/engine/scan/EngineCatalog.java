@@ -53,7 +53,13 @@ final class EngineCatalog extends ScanCatalog {
     TableVersion named = catalog.require(name);
     return named.present().isPresent()
         ? named
-        : catalog.require(names(catalog).holder(name).name());
+        : catalog.require(names(catalog).find(name).holder().name());
+  }
+
+  private static List<String> shown(CatalogVersion catalog, TableName name) {
+    return catalog.require(name).present().isPresent()
+        ? List.of()
+        : names(catalog).find(name).shown();
   }
 
   private static OpenTableSource source(TableVersion table) {
@@ -62,7 +68,8 @@ final class EngineCatalog extends ScanCatalog {
 
   @Override
   ScanSource source(TableName name) {
-    return source(holder(snapshots.catalog(), name));
+    CatalogVersion catalog = snapshots.catalog();
+    return source(holder(catalog, name)).showing(shown(catalog, name));
   }
 
   @Override
@@ -85,7 +92,7 @@ final class EngineCatalog extends ScanCatalog {
     Map<TableName, ScanSource> held = new HashMap<>();
     for (TableName name : tables) {
       TableVersion table = holder(moment.catalog(), name);
-      held.put(name, source(table).at(moment.parts(table)));
+      held.put(name, source(table).at(moment.parts(table)).showing(shown(moment.catalog(), name)));
     }
     return held;
   }

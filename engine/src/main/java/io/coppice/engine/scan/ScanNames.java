@@ -5,6 +5,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.catalog.Catalog;
 import io.coppice.engine.catalog.TableEntry;
 import io.coppice.engine.view.ViewStorage;
+import io.coppice.language.statement.Column;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.table.MergingKind;
@@ -75,8 +76,19 @@ final class ScanNames {
     return entry;
   }
 
-  /** The table of a name, or the target of a materialized view. */
-  TableEntry holder(TableName name) {
+  boolean isTable(TableName name) {
+    return entries.containsKey(name) && hasParts(entries.get(name));
+  }
+
+  /**
+   * What a name stands for.
+   *
+   * @param holder the table of that name, or the target of a materialized view
+   * @param shown the columns of a view that names its target; else none
+   */
+  record Found(TableEntry holder, List<String> shown) {}
+
+  Found find(TableName name) {
     TableEntry entry = entries.get(name);
     if (entry == null) {
       throw ScanCatalog.unknownTable(name, place, tables(name.database().orElseThrow()));
@@ -90,6 +102,8 @@ final class ScanNames {
           name.text(),
           holder.create().engineName());
     }
-    return holder;
+    boolean named = entry.create().view().flatMap(CreateTable.Source.View::to).isPresent();
+    return new Found(
+        holder, named ? entry.create().columns().stream().map(Column::name).toList() : List.of());
   }
 }

@@ -11,6 +11,7 @@ import io.coppice.merge.run.GraphiteRollup;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.scan.MarkCache;
+import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -40,8 +41,43 @@ public interface ScanSource {
     ScanPlan plan(Snapshot snapshot) throws IOException;
   }
 
-  /** A table's statement, which has its database, and what that means. */
-  record Described(CreateTable create, TableDefinition definition) {}
+  /** The same rows under the name of a view that has only some of the columns. */
+  default ScanSource showing(List<String> columns) {
+    ScanSource table = this;
+    return new ScanSource() {
+      @Override
+      public Described describe() throws IOException {
+        return table.describe().showing(columns);
+      }
+
+      @Override
+      public ScanPlan plan(Planner planner) throws IOException {
+        return table.plan(planner);
+      }
+    };
+  }
+
+  /**
+   * A table's statement, which has its database, and what that means.
+   *
+   * @param shown the columns of the materialized view that is scanned; none stands for all
+   */
+  record Described(CreateTable create, TableDefinition definition, List<String> shown) {
+    public Described(CreateTable create, TableDefinition definition) {
+      this(create, definition, List.of());
+    }
+
+    Described showing(List<String> columns) {
+      return new Described(create, definition, columns);
+    }
+
+    /** The columns of the table, or those of them that the view has, in its order. */
+    List<ColumnDefinition> columns() {
+      return shown.isEmpty()
+          ? definition.columns()
+          : shown.stream().flatMap(name -> definition.column(name).stream()).toList();
+    }
+  }
 
   /**
    * An active part or patch part.

@@ -94,7 +94,7 @@ public final class TableScan {
     }
     Options options = new Options();
     options.columns =
-        table.definition().columns().stream()
+        table.columns().stream()
             .filter(column -> column.defaultKind() == DefaultKind.DEFAULT)
             .map(ColumnDefinition::name)
             .toList();
@@ -140,9 +140,12 @@ public final class TableScan {
     return table.create();
   }
 
-  /** The columns that can be selected, MATERIALIZED and ALIAS ones too, in the table's order. */
+  /**
+   * The columns that can be selected, MATERIALIZED and ALIAS ones too, in the table's order. A
+   * materialized view has its own columns, with the types that its target gives them.
+   */
   public List<ColumnDefinition> selectable() {
-    return definition().columns().stream()
+    return table.columns().stream()
         .filter(column -> column.defaultKind() != DefaultKind.EPHEMERAL)
         .filter(column -> ArrowMapping.readable(column.type()))
         .toList();
@@ -240,7 +243,10 @@ public final class TableScan {
 
   /** The leading elements of the sorting key that are plain columns, selected or not. */
   public List<SortColumn> sortingKey() {
-    return ScanSpec.sortColumns(definition());
+    List<String> names = table.columns().stream().map(ColumnDefinition::name).toList();
+    return ScanSpec.sortColumns(definition()).stream()
+        .takeWhile(key -> names.contains(key.name()))
+        .toList();
   }
 
   /**
