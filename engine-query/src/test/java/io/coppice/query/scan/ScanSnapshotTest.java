@@ -259,6 +259,35 @@ class ScanSnapshotTest {
     }
   }
 
+  private static long totalOfPlans(ScanFixture db, ScanCatalog catalog) throws IOException {
+    List<ScanPlan> plans =
+        catalog.plan(
+            Stream.of("a", "b")
+                .map(table -> catalog.newScan("default", table).select("v"))
+                .toList());
+    try (ScanPlan a = plans.get(0);
+        ScanPlan b = plans.get(1)) {
+      return Stream.concat(db.rowsOfCopies(a).stream(), db.rowsOfCopies(b).stream())
+          .mapToLong(Long::parseLong)
+          .sum();
+    }
+  }
+
+  @Test
+  void scansThatArePlannedTogetherLeaveNoLeaseIfOneFails() throws IOException {
+    try (ScanFixture db = new ScanFixture(directory, 0)) {
+      createTables(db);
+    }
+    ScanCatalog catalog = ScanCatalog.ofDirectory(directory);
+    List<TableScan> scans =
+        List.of(catalog.newScan("default", "a"), catalog.newScan("default", "b"));
+    try (ScanFixture db = new ScanFixture(directory, 0)) {
+      db.run("ALTER TABLE b RENAME COLUMN v TO w");
+    }
+    assertThatThrownBy(() -> catalog.plan(scans)).hasMessageContaining("was altered");
+    assertThat(entries(directory.resolve("coppice_leases"))).isEmpty();
+  }
+
   private static long total(ScanFixture db, ScanCatalog catalog) throws IOException {
     try (ScanSnapshot snapshot = catalog.snapshot(List.of(A, B))) {
       long total = 0;
@@ -314,6 +343,7 @@ class ScanSnapshotTest {
       CompletableFuture<Void> writer = CompletableFuture.runAsync(() -> transfer(db));
       do {
         assertThat(total(db, catalog)).isEqualTo(600);
+        assertThat(totalOfPlans(db, catalog)).isEqualTo(600);
       } while (!writer.isDone());
       writer.get();
     }

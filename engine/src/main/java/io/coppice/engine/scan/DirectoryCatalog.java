@@ -135,6 +135,19 @@ final class DirectoryCatalog extends ScanCatalog {
                 }));
   }
 
+  @Override
+  List<ScanPlan> planTogether(List<TableScan> scans, Set<TableName> tables) throws IOException {
+    return settled(
+        tables,
+        listed -> {
+          Map<TableName, ScanSource> opened = new HashMap<>();
+          for (TableName name : tables) {
+            opened.put(name, listed.get(name).open(leasing));
+          }
+          return planAll(scans, opened::get);
+        });
+  }
+
   /** Holds the parts that it needs, or fails if one has gone. */
   private interface Use<T> {
     T of(Map<TableName, ListedTable> tables) throws IOException;

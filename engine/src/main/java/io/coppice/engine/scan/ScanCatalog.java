@@ -24,6 +24,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.RootAllocator;
@@ -156,6 +157,39 @@ public abstract sealed class ScanCatalog
   }
 
   abstract ScanSnapshot take(Set<TableName> tables) throws IOException;
+
+  /**
+   * Plans scans at one moment, each of the table that has its name here. In a directory this links
+   * only the parts that the plans read, while a {@link #snapshot} links all parts of its tables.
+   *
+   * @return the plans in the order of their scans; the caller closes each
+   * @throws EngineException as {@link #snapshot} and {@link TableScan#plan}
+   */
+  public final List<ScanPlan> plan(List<TableScan> scans) throws IOException {
+    return planTogether(scans, scans.stream().map(TableScan::name).collect(Collectors.toSet()));
+  }
+
+  List<ScanPlan> planTogether(List<TableScan> scans, Set<TableName> tables) throws IOException {
+    try (ScanSnapshot snapshot = take(tables)) {
+      return planAll(scans, snapshot::source);
+    }
+  }
+
+  /** Gives all plans, or closes those that it has made. */
+  static List<ScanPlan> planAll(List<TableScan> scans, Function<TableName, ScanSource> sources)
+      throws IOException {
+    List<ScanPlan> plans = new ArrayList<>();
+    try {
+      for (TableScan scan : scans) {
+        plans.add(scan.in(sources.apply(scan.name())).plan());
+      }
+      return plans;
+    } finally {
+      if (plans.size() < scans.size()) {
+        Closing.all(plans);
+      }
+    }
+  }
 
   /** Holds the tables of a snapshot, and adds what has to be closed after it to a list. */
   interface Holding {

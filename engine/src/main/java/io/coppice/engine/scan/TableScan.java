@@ -119,15 +119,11 @@ public final class TableScan {
    * @throws EngineException UNKNOWN_TABLE if the snapshot was not taken of this table
    */
   public TableScan in(ScanSnapshot snapshot) {
-    return new TableScan(name, snapshot.source(name), table, options);
+    return in(snapshot.source(name));
   }
 
-  /**
-   * The same scan in another catalog of its table. So estimates can be planned without a lease, and
-   * the rows with one.
-   */
-  public TableScan in(ScanCatalog catalog) {
-    return new TableScan(name, catalog.source(name), table, options);
+  TableScan in(ScanSource other) {
+    return new TableScan(name, other, table, options);
   }
 
   /** The table's columns, keys and settings, as they were when the scan was begun. */
