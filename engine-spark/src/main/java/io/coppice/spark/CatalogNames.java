@@ -1,6 +1,9 @@
 package io.coppice.spark;
 
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.scan.ScanCatalog;
+import io.coppice.engine.scan.TableScan;
 import io.coppice.language.statement.TableName;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -23,10 +26,27 @@ record CatalogNames(ScanCatalog catalog) {
     }
   }
 
+  /** Other spellings are looked for only if the name is unknown, since that lists all tables. */
+  TableScan newScan(TableName name) {
+    try {
+      return catalog.newScan(name.database().orElseThrow(), name.table());
+    } catch (EngineException e) {
+      if (!isUnknown(e)) {
+        throw e;
+      }
+      TableName found = table(name).orElseThrow(() -> e);
+      return catalog.newScan(found.database().orElseThrow(), found.table());
+    }
+  }
+
+  static boolean isUnknown(EngineException e) {
+    return e.code() == ErrorCode.UNKNOWN_TABLE || e.code() == ErrorCode.UNKNOWN_DATABASE;
+  }
+
   /** It also finds what no scan can read, so that the scan tells the reason. */
-  Optional<TableName> table(String database, String table) {
-    return database(database)
-        .flatMap(found -> spelled(table, all(found)).map(name -> TableName.of(found, name)));
+  Optional<TableName> table(TableName name) {
+    return database(name.database().orElseThrow())
+        .flatMap(found -> spelled(name.table(), all(found)).map(one -> TableName.of(found, one)));
   }
 
   private List<String> all(String database) {

@@ -86,12 +86,6 @@ public final class CoppiceCatalog implements TableCatalog, SupportsNamespaces {
         : Optional.empty();
   }
 
-  private Optional<TableName> find(Identifier table) {
-    return table.namespace().length == 1
-        ? new CatalogNames(catalog).table(table.namespace()[0], table.name())
-        : Optional.empty();
-  }
-
   @Override
   public Map<String, String> loadNamespaceMetadata(String[] namespace)
       throws NoSuchNamespaceException {
@@ -120,11 +114,21 @@ public final class CoppiceCatalog implements TableCatalog, SupportsNamespaces {
 
   @Override
   public Table loadTable(Identifier table) throws NoSuchTableException {
-    TableName found = find(table).orElseThrow(() -> new NoSuchTableException(table));
-    Options own = options.with(Map.of("table", found.text()));
-    TableScan scan = own.scan();
-    return new SparkTable(
-        own, SparkTypes.schema(scan.selectable()), scan.definition().partitionKey());
+    if (table.namespace().length != 1 || table.namespace()[0].isEmpty() || table.name().isEmpty()) {
+      throw new NoSuchTableException(table);
+    }
+    CatalogNames names = new CatalogNames(catalog);
+    TableName written = TableName.of(table.namespace()[0], table.name());
+    TableScan scan;
+    try {
+      scan = names.newScan(written);
+    } catch (EngineException e) {
+      if (CatalogNames.isUnknown(e) && names.table(written).isEmpty()) {
+        throw new NoSuchTableException(table);
+      }
+      throw e;
+    }
+    return new SparkTable(options.with(Map.of("table", scan.name().text())), scan);
   }
 
   private EngineException unchangeable() {

@@ -32,6 +32,11 @@ final class HeldPlan {
     return plan;
   }
 
+  /** For a plan that Spark will not read. */
+  void close() {
+    release(plan);
+  }
+
   private static void release(ScanPlan plan) {
     OPEN.remove(plan);
     try {

@@ -11,6 +11,8 @@ import io.coppice.language.parse.Parser;
 import io.coppice.language.statement.Backup;
 import io.coppice.language.statement.BackupLocation;
 import io.coppice.language.statement.TableName;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -45,6 +47,18 @@ record Options(Map<String, String> values) {
           "maxPartitionsPerBlock",
           "partitionOverwriteMode",
           "requireValues");
+
+  /** Those that say where a backup or a bucket is. */
+  private static final List<String> PLACE =
+      List.of(
+          "backup",
+          "shard",
+          "zookeeper",
+          "endpoint",
+          "accessKey",
+          "secretKey",
+          "sessionToken",
+          "useEnvironmentCredentials");
 
   /** Those that only a load into a replicated table takes. */
   static final List<String> LOADING =
@@ -204,10 +218,7 @@ record Options(Map<String, String> values) {
       refuse(List.of("path", "backup", "shard", "lease"), "a shared table");
       refuse(
           LOADING.stream().filter(name -> !name.matches("tablePath|zookeeper")).toList(), "a read");
-      return ScanCatalog.ofShared(
-          required("zookeeper", "the hosts of ZooKeeper"),
-          Map.of(sharedName().table(), tablePath()),
-          bucket().get());
+      return shared(Map.of(sharedName().table(), tablePath()));
     }
     refuse(
         LOADING,
@@ -223,6 +234,25 @@ record Options(Map<String, String> values) {
     }
     refuse(List.of("path"), "a backup");
     return ScanCatalog.ofBackup(backupLocation(), (int) number("shard", 1, Integer.MAX_VALUE, 0));
+  }
+
+  private ScanCatalog shared(Map<String, String> paths) {
+    return ScanCatalog.ofShared(
+        required("zookeeper", "the hosts of ZooKeeper"), paths, bucket().orElseThrow());
+  }
+
+  /**
+   * The catalog for the {@link #scan}s of one {@link #source}. It calls shared tables by their
+   * whole paths, and takes a lease if one of the scans asks for it.
+   */
+  static ScanCatalog catalogOf(List<Options> scans) {
+    Options first = scans.get(0);
+    if (first.bucket().isPresent()) {
+      Map<String, String> paths = new HashMap<>();
+      scans.forEach(one -> paths.put(one.tablePath(), one.tablePath()));
+      return first.shared(paths);
+    }
+    return scans.stream().filter(one -> one.flag("lease", true)).findAny().orElse(first).catalog();
   }
 
   /** Spark hides a setting in its logs only if its name has a word such as "secret". */
@@ -256,37 +286,31 @@ record Options(Map<String, String> values) {
     return new BackupLocation(location.engine(), arguments);
   }
 
-  /** Those that say where the tables are, and how their parts are held. */
+  /** Equal for the tables that one snapshot can have. */
   Options source() {
-    Map<String, String> all = new HashMap<>(values);
-    all.keySet().removeAll(List.of("table", "final", "splitbytes"));
-    all.computeIfPresent("path", (any, text) -> directory().toString());
-    all.remove("lease", "true");
-    return new Options(all);
+    if (text("path").isPresent()) {
+      try {
+        return new Options(Map.of("path", directory().toRealPath().toString()));
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+    Map<String, String> all = new HashMap<>();
+    PLACE.forEach(name -> text(name).ifPresent(value -> all.put(name, value)));
+    return NONE.with(all);
   }
 
   /** A scan of the table as it is now. Its plans hold nothing in a directory. */
   TableScan scan() {
-    ScanCatalog leasing = catalog();
-    ScanCatalog catalog =
-        text("path").isPresent() ? ScanCatalog.ofDirectoryWithoutLease(directory()) : leasing;
+    ScanCatalog catalog = catalog();
     TableName name = table();
-    return newScan(catalog, name).finalRows(flag("final", false));
-  }
-
-  /** Other spellings are looked for only if the name is unknown, since that lists all tables. */
-  private static TableScan newScan(ScanCatalog catalog, TableName name) {
-    String database = name.database().orElseThrow();
-    try {
-      return catalog.newScan(database, name.table());
-    } catch (EngineException e) {
-      if (e.code() != ErrorCode.UNKNOWN_TABLE && e.code() != ErrorCode.UNKNOWN_DATABASE) {
-        throw e;
-      }
-      TableName found =
-          new CatalogNames(catalog).table(database, name.table()).orElseThrow(() -> e);
-      return catalog.newScan(found.database().orElseThrow(), found.table());
+    if (text("path").isPresent()) {
+      catalog = ScanCatalog.ofDirectoryWithoutLease(directory());
+    } else if (bucket().isPresent() && new CatalogNames(catalog).table(name).isPresent()) {
+      catalog = catalogOf(List.of(this));
+      name = TableName.of("default", tablePath());
     }
+    return new CatalogNames(catalog).newScan(name).finalRows(flag("final", false));
   }
 
   /** Without the values, which may hold keys. */

@@ -107,8 +107,7 @@ final class Pushdown
     String table = options.table().text() + (options.flag("final", false) ? " FINAL" : "");
     if (counts) {
       TableScan bare = scan.select(List.of());
-      return new Count(
-          table + " count(*) from metadata", new QueryScan(options, bare.name(), () -> bare));
+      return new Count(table + " count(*) from metadata", new QueryScan(options, () -> bare));
     }
     StructField[] fields =
         columns.stream()
@@ -123,12 +122,29 @@ final class Pushdown
     return new SplitScan(options, scan.select(columns), new StructType(fields), description);
   }
 
-  private record Count(String description, QueryScan scan) implements LocalScan {
+  private static final class Count implements LocalScan {
+    private final String description;
+    private final QueryScan scan;
+    private OptionalLong count = OptionalLong.empty();
+
+    Count(String description, QueryScan scan) {
+      this.description = description;
+      this.scan = scan;
+    }
+
     @Override
-    public InternalRow[] rows() {
-      ScanPlan plan = scan.plan().plan();
-      long count = plan.exactRows().orElseGet(() -> counted(plan));
-      return new InternalRow[] {new GenericInternalRow(new Object[] {count})};
+    public String description() {
+      return description;
+    }
+
+    @Override
+    public synchronized InternalRow[] rows() {
+      if (count.isEmpty()) {
+        HeldPlan held = scan.plan();
+        count = OptionalLong.of(held.plan().exactRows().orElseGet(() -> counted(held.plan())));
+        held.close();
+      }
+      return new InternalRow[] {new GenericInternalRow(new Object[] {count.getAsLong()})};
     }
 
     /** Rows have been deleted since the query was optimized. */

@@ -1,145 +1,91 @@
 package io.coppice.spark;
 
-import io.coppice.base.error.EngineException;
-import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.scan.ScanCatalog;
-import io.coppice.engine.scan.ScanSnapshot;
+import io.coppice.engine.scan.ScanPlan;
 import io.coppice.engine.scan.TableScan;
-import io.coppice.language.statement.TableName;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.Set;
+import java.util.WeakHashMap;
 import java.util.function.Supplier;
-import java.util.function.UnaryOperator;
+import org.apache.spark.sql.catalyst.QueryPlanningTracker;
+import scala.Option;
 
 /**
  * A scan that is planned from one snapshot with the other scans of its query.
  *
- * <p>Spark does not say which scans belong to a query. But it optimizes a query on one thread, and
- * builds all its scans before it asks any for partitions. So the scans that a thread has built for
- * one source are planned together, when the first of them is needed. Thread-safe.
+ * <p>Spark optimizes a query on one thread and under one tracker, and builds all its scans before
+ * it asks any for partitions. So the scans of one thread, tracker and source are planned together,
+ * when the first of them is needed. Thread-safe.
  */
 final class QueryScan {
-  /** The scans that have no plan yet, by {@link Options#source}. */
-  private static final ThreadLocal<Map<Options, Group>> WAITING =
-      ThreadLocal.withInitial(HashMap::new);
+  /** The latest groups, by their tracker and by {@link Options#source}. */
+  private static final ThreadLocal<Map<QueryPlanningTracker, Map<Options, Group>>> GROUPS =
+      ThreadLocal.withInitial(WeakHashMap::new);
 
-  private final TableName name;
+  private final Options options;
   private final Supplier<TableScan> scan;
   private final Group group;
 
-  /** These two are guarded by the group. Both are null until it has been planned. */
+  /** Guarded by the group. Null until that has been planned. */
   private HeldPlan plan;
-
-  private RuntimeException failure;
 
   /**
    * @param scan is asked when the scan is planned
    */
-  QueryScan(Options options, TableName name, Supplier<TableScan> scan) {
-    this.name = name;
+  QueryScan(Options options, Supplier<TableScan> scan) {
+    this.options = options;
     this.scan = scan;
-    Map<Options, Group> waiting = WAITING.get();
-    waiting.values().removeIf(Group::isOver);
-    Group open = waiting.get(options.source());
-    if (open == null || !open.add(this)) {
-      open = new Group(options.catalog());
-      open.add(this);
-      waiting.put(options.source(), open);
-    }
-    this.group = open;
+    Option<QueryPlanningTracker> query = QueryPlanningTracker.get();
+    Map<Options, Group> groups =
+        query.isEmpty()
+            ? new HashMap<>()
+            : GROUPS.get().computeIfAbsent(query.get(), any -> new HashMap<>());
+    // Each write of a Dataset is optimized under that Dataset's tracker again.
+    this.group =
+        groups.compute(
+            options.source(), (any, last) -> (last == null ? new Group() : last).with(this));
   }
 
   /** The same plan for each call. */
   HeldPlan plan() {
     synchronized (group) {
-      if (plan == null && failure == null) {
+      if (plan == null) {
         group.plan();
-      }
-      if (failure != null) {
-        throw failure;
       }
       return plan;
     }
   }
 
-  /** A failure is kept for this scan's query, which need not be the one that runs now. */
-  private void planBy(UnaryOperator<TableScan> binding) {
-    try {
-      plan = new HeldPlan(binding.apply(scan.get()).plan());
-    } catch (IOException e) {
-      failure = new UncheckedIOException(e);
-    } catch (RuntimeException e) {
-      failure = e;
-    }
-  }
-
   private static final class Group {
-    private final ScanCatalog catalog;
+    /** Emptied when they have their plans, so that the thread keeps no lease. */
+    private final List<QueryScan> waiting = new ArrayList<>();
 
-    /** Spark also builds scans for queries that it never runs. */
-    private final List<WeakReference<QueryScan>> scans = new ArrayList<>();
+    private boolean begun;
 
-    private boolean planned;
-
-    Group(ScanCatalog catalog) {
-      this.catalog = catalog;
+    /** This group or, if it has begun to plan, a new one. */
+    synchronized Group with(QueryScan scan) {
+      Group open = begun ? new Group() : this;
+      open.waiting.add(scan);
+      return open;
     }
 
-    synchronized boolean add(QueryScan scan) {
-      return !planned && scans.add(new WeakReference<>(scan));
-    }
-
-    synchronized boolean isOver() {
-      scans.removeIf(scan -> scan.get() == null);
-      return planned || scans.isEmpty();
-    }
-
+    /** Plans all or none, so that a second attempt has one snapshot too. */
     synchronized void plan() {
-      List<QueryScan> all =
-          scans.stream().map(WeakReference::get).filter(Objects::nonNull).toList();
-      if (all.size() == 1) { // this holds only the parts that it reads
-        all.get(0).planBy(scan -> scan.in(catalog));
-        planned = true;
-        return;
-      }
-      try (ScanSnapshot snapshot = snapshot(all)) {
-        for (QueryScan one : all) {
-          one.planBy(scan -> scan.in(snapshot));
+      begun = true;
+      ScanCatalog catalog = Options.catalogOf(waiting.stream().map(one -> one.options).toList());
+      List<TableScan> scans = waiting.stream().map(one -> one.scan.get()).toList();
+      try {
+        List<ScanPlan> plans = catalog.plan(scans);
+        for (int i = 0; i < plans.size(); i++) {
+          waiting.get(i).plan = new HeldPlan(plans.get(i));
         }
-        planned = true;
+        waiting.clear();
       } catch (IOException e) {
         throw new UncheckedIOException(e);
-      }
-    }
-
-    /** A table that has been dropped fails only its own scans. */
-    private ScanSnapshot snapshot(List<QueryScan> all) throws IOException {
-      Set<TableName> names = new HashSet<>();
-      all.forEach(one -> names.add(one.name));
-      try {
-        return catalog.snapshot(names);
-      } catch (EngineException e) {
-        if (!names.removeIf(this::isUnreadable)) {
-          throw e;
-        }
-        return catalog.snapshot(names);
-      }
-    }
-
-    private boolean isUnreadable(TableName name) {
-      try {
-        catalog.newScan(name.database().orElseThrow(), name.table());
-        return false;
-      } catch (EngineException e) {
-        return e.code() == ErrorCode.UNKNOWN_TABLE || e.code() == ErrorCode.UNKNOWN_DATABASE;
       }
     }
   }

@@ -3,15 +3,17 @@ package io.coppice.spark;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.scan.TableScan;
-import io.coppice.language.expression.Expression;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.parts.table.ColumnDefinition;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.apache.spark.sql.connector.catalog.Column;
+import org.apache.spark.sql.connector.catalog.ColumnDefaultValue;
 import org.apache.spark.sql.connector.catalog.MetadataColumn;
 import org.apache.spark.sql.connector.catalog.SupportsMetadataColumns;
 import org.apache.spark.sql.connector.catalog.SupportsRead;
@@ -33,19 +35,25 @@ final class SparkTable implements SupportsRead, SupportsWrite, SupportsMetadataC
   private final Options options;
   private final StructType schema;
   private final List<Transform> partitioning;
+  private final Map<String, ColumnDefaultValue> defaults = new HashMap<>();
   private MetadataColumn[] computed;
 
   /** A table of the data source, to which Spark may give no partitioning. */
   SparkTable(Options options, StructType schema) {
-    this(options, schema, List.of());
+    this.options = options;
+    this.schema = schema;
+    this.partitioning = List.of();
   }
 
   /** A table of a catalog. Spark only asks whether it has a partition key, and computes none. */
-  SparkTable(Options options, StructType schema, List<Expression> partitionKey) {
+  SparkTable(Options options, TableScan scan) {
     this.options = options;
-    this.schema = schema;
+    this.schema = SparkTypes.schema(scan.selectable());
+    for (ColumnDefinition column : scan.selectable()) {
+      Defaults.of(column).ifPresent(value -> defaults.put(column.name(), value));
+    }
     this.partitioning =
-        partitionKey.stream()
+        scan.definition().partitionKey().stream()
             .map(element -> Expressions.apply("coppice", Expressions.literal(element.text())))
             .toList();
   }
@@ -63,7 +71,15 @@ final class SparkTable implements SupportsRead, SupportsWrite, SupportsMetadataC
   @Override
   public Column[] columns() {
     return Stream.of(schema.fields())
-        .map(field -> Column.create(field.name(), field.dataType(), field.nullable()))
+        .map(
+            field ->
+                Column.create(
+                    field.name(),
+                    field.dataType(),
+                    field.nullable(),
+                    null,
+                    defaults.get(field.name()),
+                    null))
         .toArray(Column[]::new);
   }
 

@@ -45,7 +45,7 @@ final class SplitScan implements Batch, SupportsReportStatistics {
     this.schema = schema;
     this.description = description;
     int cores = SparkSession.active().sparkContext().defaultParallelism();
-    this.rows = new QueryScan(options, scan.name(), () -> dividedAmong(cores));
+    this.rows = new QueryScan(options, () -> dividedAmong(cores));
   }
 
   private synchronized Size size() {

@@ -14,6 +14,7 @@ import java.util.Map;
 import org.apache.spark.sql.DataFrameWriter;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
+import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.streaming.Trigger;
 import org.apache.spark.sql.types.DataTypes;
 import org.junit.jupiter.api.BeforeEach;
@@ -149,5 +150,86 @@ class SparkRulesTest {
     assertThat(found.schema().fields()[0].dataType()).isEqualTo(DataTypes.TimestampNTZType);
     assertThat(lines(found)).hasSize(2).containsOnly("2026-01-15T10:00:00.000001|true");
     assertThat(Sparks.plan(found)).contains("ts = '2026-01-15T10:00:00.000001'");
+  }
+
+  @Test
+  void aLocalTimeBecomesAnInstantInTheZoneOfTheSession() throws IOException {
+    Sql.run(data, STANDARD, "CREATE TABLE e (moment TIMESTAMP WITH TIME ZONE)");
+    for (String kind : List.of("TIMESTAMP", "TIMESTAMP_NTZ", "DATE", "")) {
+      writer(Sparks.local().sql("SELECT " + kind + " '2026-01-15' AS moment"), "e")
+          .save(data.toString());
+    }
+    assertThat(lines(read(data, "e"))).hasSize(4).containsOnly("2026-01-15T08:00:00Z");
+  }
+
+  private SparkSession withCatalog() {
+    SparkSession spark = Sparks.local().newSession();
+    spark.conf().set("spark.sql.catalog.shop", CoppiceCatalog.class.getName());
+    spark.conf().set("spark.sql.catalog.shop.path", data.toString());
+    spark.sql("USE shop.default");
+    return spark;
+  }
+
+  @Test
+  void anInsertThroughACatalogTakesTheDefaults() throws IOException {
+    Sql.run(
+        data,
+        STANDARD,
+        """
+        CREATE TABLE e (id INTEGER, n INTEGER NOT NULL DEFAULT -4, s VARCHAR(9) DEFAULT 'it''s',
+          x DECIMAL(5, 2) DEFAULT -1.5, f REAL DEFAULT 0.1, b BOOLEAN DEFAULT TRUE,
+          d DATE DEFAULT DATE '2020-01-02', t TIMESTAMP DEFAULT TIMESTAMP '2020-01-02 10:00:00',
+          millis TIMESTAMP(3) DEFAULT LOCALTIMESTAMP,
+          nothing INTEGER DEFAULT NULL, wall TIMESTAMP DEFAULT CURRENT_TIMESTAMP,
+          moment TIMESTAMP WITH TIME ZONE DEFAULT CURRENT_TIMESTAMP, today DATE DEFAULT CURRENT_DATE)
+        """,
+        "INSERT INTO e (id) VALUES (1)");
+    SparkSession spark = withCatalog();
+    spark.sql("INSERT INTO e (id) VALUES (2)");
+    spark.sql("INSERT INTO e (id, n, s) VALUES (3, DEFAULT, DEFAULT)");
+    assertThat(lines(spark.sql("SELECT n, s, x, f, b, d, t, nothing FROM e")))
+        .hasSize(3)
+        .containsOnly("-4|it's|-1.50|0.1|true|2020-01-02|2020-01-02T10:00|null");
+    String hours =
+        "timestampdiff(HOUR, wall, CAST(moment AS TIMESTAMP_NTZ)), timestampdiff(HOUR, wall, millis)";
+    assertThat(
+            lines(spark.sql("SELECT " + hours + ", today <= date(moment) + 1 FROM e WHERE id > 1")))
+        .containsExactly("0|0|true", "0|0|true");
+  }
+
+  @Test
+  void theDefaultsOfClickHousesTypesAreTakenToo() throws IOException {
+    Sql.run(
+        data,
+        """
+        CREATE TABLE e (id Int32, big UInt64 DEFAULT 18446744073709551615, f Float64 DEFAULT 1e-7,
+          kind Enum8('a' = 1, 'b' = 2) DEFAULT 'b', s LowCardinality(String) DEFAULT '${x}\\\\n',
+          t DateTime('Asia/Tokyo') DEFAULT '2020-01-02 10:00:00', at DateTime DEFAULT now(),
+          fine DateTime64(2, 'UTC') DEFAULT now64(), day Date DEFAULT today())
+        ENGINE = MergeTree ORDER BY id
+        """,
+        "INSERT INTO e (id) VALUES (1)");
+    withCatalog().sql("INSERT INTO e (id) VALUES (2)");
+    assertThat(
+            Sql.run(
+                data,
+                "SELECT count(), uniqExact(big, f, kind, s, t), min(at) > t, min(fine) > t, min(day) > toDate(t) FROM e GROUP BY t"))
+        .containsExactly("2|1|1|1|1");
+  }
+
+  @Test
+  void aDefaultThatSparkCannotComputeIsNeverReplacedByNull() throws IOException {
+    Sql.run(
+        data,
+        "CREATE TABLE e (id Int32, twice Nullable(Int64) DEFAULT id * 2) ENGINE = MergeTree ORDER BY id");
+    SparkSession spark = withCatalog();
+    assertThatThrownBy(() -> spark.sql("INSERT INTO e (id) VALUES (1)"))
+        .hasStackTraceContaining("Spark cannot compute the default of column twice");
+    spark.sql("INSERT INTO e VALUES (2, NULL)");
+    writer(spark.sql("SELECT 3 AS id"), "e").save(data.toString());
+    spark.sql("CREATE TABLE spark_catalog.default.copied USING parquet AS SELECT * FROM e");
+    assertThat(lines(spark.sql("SELECT * FROM spark_catalog.default.copied")))
+        .containsExactlyInAnyOrder("2|null", "3|6");
+    spark.sql("DROP TABLE spark_catalog.default.copied");
   }
 }

@@ -7,15 +7,22 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.coppice.engine.Engine;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.ref.Reference;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SparkSession;
+import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
+import org.apache.spark.sql.execution.datasources.v2.DataSourceV2ScanRelation;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import scala.jdk.javaapi.CollectionConverters;
 
 /** All scans of a query see the tables of one moment. */
 class SparkSnapshotTest {
@@ -103,6 +110,105 @@ class SparkSnapshotTest {
     assertThat(lines(spark.sql("SELECT * FROM a"))).containsExactly("0|0");
     assertThatThrownBy(unused::collectAsList)
         .hasStackTraceContaining("no MergeTree table default.b");
+  }
+
+  @Test
+  void aQueryThatFailedDoesNotFailAnother() throws IOException {
+    SparkSession spark = withTables();
+    try (Stream<Path> files = Files.walk(directory.resolve("data/default/b").toRealPath())) {
+      for (Path data : files.filter(Files::isRegularFile).toList()) {
+        Files.writeString(data, "damaged");
+      }
+    }
+    Dataset<Row> failing = spark.sql("SELECT * FROM a JOIN b USING (k)");
+    assertThatThrownBy(failing::collectAsList).isInstanceOf(RuntimeException.class);
+    assertThat(lines(spark.sql("SELECT * FROM a"))).containsExactly("0|0");
+    Reference.reachabilityFence(failing);
+  }
+
+  @Test
+  void aQueryHasTheRowsThatWereThereWhenItFirstRan() throws IOException {
+    SparkSession spark = withTables();
+    Dataset<Row> later = spark.sql("SELECT k FROM b");
+    assertThat(later.queryExecution().optimizedPlan().toString()).contains("default.b");
+    assertThat(lines(spark.sql("SELECT * FROM a"))).hasSize(1);
+    Sql.run(directory, "INSERT INTO b VALUES (1, 1)");
+    assertThat(lines(later)).containsExactlyInAnyOrder("0", "1");
+  }
+
+  /** Asks the scans of a query for their partitions one by one, and commits after the first. */
+  static void planBesideACommit(Dataset<Row> query, Runnable commit) {
+    List<LogicalPlan> leaves =
+        CollectionConverters.asJava(query.queryExecution().optimizedPlan().collectLeaves());
+    ((DataSourceV2ScanRelation) leaves.get(0)).scan().toBatch().planInputPartitions();
+    commit.run();
+  }
+
+  @Test
+  void otherOptionsAndOtherPathsOfADirectoryShareItsSnapshot(@TempDir Path links)
+      throws IOException {
+    SparkSession spark = withTables();
+    Path link = Files.createSymbolicLink(links.resolve("link"), directory);
+    Map<String, String> options =
+        Map.of(
+            "path", link.toString(), "lease", "FALSE", "requireValues", "true", "blockRows", "9");
+    try (Engine engine = Sql.open(directory)) {
+      int key = 0;
+      for (Map.Entry<String, String> option : options.entrySet()) {
+        Dataset<Row> other =
+            spark
+                .read()
+                .format("coppice")
+                .option("path", directory.toString())
+                .option("table", "b")
+                .option(option.getKey(), option.getValue())
+                .load();
+        Dataset<Row> sum = other.union(spark.table("a")).selectExpr("sum(v)");
+        int next = ++key;
+        planBesideACommit(sum, () -> transfer(engine, next));
+        assertThat(lines(sum)).as(option.getKey()).containsExactly("0");
+      }
+    }
+  }
+
+  @Test
+  void subqueriesShareTheSnapshot() throws IOException {
+    SparkSession spark = withTables();
+    List<String> queries =
+        List.of(
+            "SELECT sum(v) + (SELECT sum(v) FROM b) FROM a",
+            "SELECT count(k + v) - (SELECT count(*) FROM b) FROM a WHERE v <= 0",
+            "SELECT sum(v + (SELECT sum(v) FROM b WHERE b.k = a.k)) FROM a",
+            "WITH c AS (SELECT * FROM b) SELECT sum(v) + (SELECT sum(v) FROM c) + (SELECT min(k) FROM c) FROM a");
+    try (Engine engine = Sql.open(directory)) {
+      for (String sql : queries) {
+        Dataset<Row> query = spark.sql(sql);
+        planBesideACommit(query, () -> transfer(engine, 1 + queries.indexOf(sql)));
+        assertThat(lines(query)).as(sql).containsExactly("0");
+      }
+    }
+  }
+
+  @Test
+  void aJoinHoldsOnlyThePartsThatItReads() throws IOException {
+    SparkSession spark = withTables();
+    Sql.run(directory, "INSERT INTO a VALUES (1, 1)", "INSERT INTO b VALUES (1, 1)");
+    Dataset<Row> join = spark.sql("SELECT k FROM a JOIN b USING (k) WHERE k = 1");
+    assertThat(lines(join)).containsExactly("1");
+    try (Stream<Path> links = Files.walk(directory.resolve("coppice_leases"))) {
+      assertThat(links.map(link -> link.getFileName().toString()).toList())
+          .contains("all_2_2_0")
+          .doesNotContain("all_1_1_0");
+    }
+    Reference.reachabilityFence(join);
+  }
+
+  @Test
+  void aCountKeepsNoLease() throws IOException {
+    Dataset<Row> count = withTables().sql("SELECT count(*) FROM a");
+    assertThat(lines(count)).containsExactly("1");
+    assertThat(Sparks.names(directory.resolve("coppice_leases"))).isEmpty();
+    assertThat(lines(count)).containsExactly("1");
   }
 
   @Test
