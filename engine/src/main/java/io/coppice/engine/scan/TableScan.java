@@ -82,16 +82,29 @@ public final class TableScan {
 
   /** Use {@code Table.newScan()} or {@link ScanCatalog#newScan}. */
   @Internal
+  public static TableScan of(ScanSource source) {
+    ScanSource.Described table = describe(source);
+    return of(table.create().name(), source, table);
+  }
+
+  /** The same under a name that need not be the table's. */
+  @Internal
   public static TableScan of(TableName name, ScanSource source) {
-    ScanSource.Described table;
+    return of(name, source, describe(source));
+  }
+
+  private static ScanSource.Described describe(ScanSource source) {
     try {
-      table = source.describe();
+      return source.describe();
     } catch (IOException e) {
       throw new EngineException(
           ErrorCode.CANNOT_OPEN_FILE,
           "can't read a table's definition: " + IoFailures.describe(e),
           e);
     }
+  }
+
+  private static TableScan of(TableName name, ScanSource source, ScanSource.Described table) {
     Options options = new Options();
     options.columns =
         table.columns().stream()
