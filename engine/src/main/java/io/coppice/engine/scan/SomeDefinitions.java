@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
 
 /**
  * A data directory whose databases list only the definitions of some tables, so that loading its
- * catalog parses no others.
+ * catalog parses no others. It is only read.
  */
 record SomeDefinitions(Disk disk, Set<String> files) implements Disk {
   static Disk of(Disk disk, Set<TableName> tables) {
@@ -25,6 +25,10 @@ record SomeDefinitions(Disk disk, Set<String> files) implements Disk {
             .collect(Collectors.toSet()));
   }
 
+  private static UnsupportedOperationException readOnly() {
+    return new UnsupportedOperationException("a scan changes no definition");
+  }
+
   @Override
   public List<Entry> list(String directory) throws IOException {
     return directory.equals(Layout.METADATA)
@@ -33,8 +37,8 @@ record SomeDefinitions(Disk disk, Set<String> files) implements Disk {
   }
 
   @Override
-  public WritableFile create(String path) throws IOException {
-    return disk.create(path);
+  public WritableFile create(String path) {
+    throw readOnly();
   }
 
   @Override
@@ -58,38 +62,38 @@ record SomeDefinitions(Disk disk, Set<String> files) implements Disk {
   }
 
   @Override
-  public void createDirectories(String directory) throws IOException {
-    disk.createDirectories(directory);
+  public void createDirectories(String directory) {
+    throw readOnly();
   }
 
   @Override
-  public void rename(String from, String to) throws IOException {
-    disk.rename(from, to);
+  public void rename(String from, String to) {
+    throw readOnly();
   }
 
   @Override
-  public void replace(String from, String to) throws IOException {
-    disk.replace(from, to);
+  public void replace(String from, String to) {
+    throw readOnly();
   }
 
   @Override
-  public void link(String from, String to) throws IOException {
-    disk.link(from, to);
+  public void link(String from, String to) {
+    throw readOnly();
   }
 
   @Override
-  public void delete(String path) throws IOException {
-    disk.delete(path);
+  public void delete(String path) {
+    throw readOnly();
   }
 
   @Override
-  public void deleteRecursively(String directory) throws IOException {
-    disk.deleteRecursively(directory);
+  public void deleteRecursively(String directory) {
+    throw readOnly();
   }
 
   @Override
-  public void syncDirectory(String directory) throws IOException {
-    disk.syncDirectory(directory);
+  public void syncDirectory(String directory) {
+    throw readOnly();
   }
 
   @Override
