@@ -94,19 +94,32 @@ public final class TableScan {
 
   /** Use {@code Table.newScan()} or {@link ScanCatalog#newScan}. */
   @Internal
+  public static TableScan of(ScanSource source) {
+    ScanSource.Described table = describe(source);
+    return of(table.create().name(), source, table);
+  }
+
+  /** The same under a name that need not be the table's. */
+  @Internal
   public static TableScan of(TableName name, ScanSource source) {
-    ScanSource.Described table;
+    return of(name, source, describe(source));
+  }
+
+  private static ScanSource.Described describe(ScanSource source) {
     try {
-      table = source.describe();
+      return source.describe();
     } catch (IOException e) {
       throw new EngineException(
           ErrorCode.CANNOT_OPEN_FILE,
           "can't read a table's definition: " + IoFailures.describe(e),
           e);
     }
+  }
+
+  private static TableScan of(TableName name, ScanSource source, ScanSource.Described table) {
     Options options = new Options();
     options.columns =
-        table.definition().columns().stream()
+        table.columns().stream()
             .filter(column -> column.defaultKind() == DefaultKind.DEFAULT)
             .map(ColumnDefinition::name)
             .toList();
@@ -131,15 +144,11 @@ public final class TableScan {
    * @throws EngineException UNKNOWN_TABLE if the snapshot was not taken of this table
    */
   public TableScan in(ScanSnapshot snapshot) {
-    return new TableScan(name, snapshot.source(name), table, options);
+    return in(snapshot.source(name));
   }
 
-  /**
-   * The same scan in another catalog of its table. So estimates can be planned without a lease, and
-   * the rows with one.
-   */
-  public TableScan in(ScanCatalog catalog) {
-    return new TableScan(name, catalog.source(name), table, options);
+  TableScan in(ScanSource other) {
+    return new TableScan(name, other, table, options);
   }
 
   /** The table's columns, keys and settings, as they were when the scan was begun. */
@@ -152,9 +161,12 @@ public final class TableScan {
     return table.create();
   }
 
-  /** The columns that can be selected, MATERIALIZED and ALIAS ones too, in the table's order. */
+  /**
+   * The columns that can be selected, MATERIALIZED and ALIAS ones too, in the table's order. A
+   * materialized view has its own columns, with the types that its target gives them.
+   */
   public List<ColumnDefinition> selectable() {
-    return definition().columns().stream()
+    return table.columns().stream()
         .filter(column -> column.defaultKind() != DefaultKind.EPHEMERAL)
         .filter(column -> ArrowMapping.readable(column.type()))
         .toList();
@@ -252,7 +264,10 @@ public final class TableScan {
 
   /** The leading elements of the sorting key that are plain columns, selected or not. */
   public List<SortColumn> sortingKey() {
-    return ScanSpec.sortColumns(definition());
+    List<String> names = table.columns().stream().map(ColumnDefinition::name).toList();
+    return ScanSpec.sortColumns(definition()).stream()
+        .takeWhile(key -> names.contains(key.name()))
+        .toList();
   }
 
   /**
