@@ -77,7 +77,7 @@ final class RowValues {
   }
 
   /**
-   * @param zone of the session, in which instants and local times become each other
+   * @param zone of the session, in which an instant becomes a time without a zone
    * @throws EngineException if the table has no place for a column
    */
   RowValues(StructType rows, TableDefinition table, ZoneId zone) {
@@ -134,7 +134,7 @@ final class RowValues {
 
   /** An empty buffer for the rows. */
   RowBuffer newBuffer() {
-    return new RowBuffer(new Schema(fields), zone);
+    return new RowBuffer(new Schema(fields), ZoneOffset.UTC);
   }
 
   void append(InternalRow row, RowBuffer to) {
@@ -164,6 +164,8 @@ final class RowValues {
           : (row, i) -> ValueTexts.decode(row.getUTF8String(i).getBytes());
     } else if (from instanceof DecimalType type) {
       return (row, i) -> row.getDecimal(i, type.precision(), type.scale()).toJavaBigDecimal();
+    } else if (from.equals(DataTypes.TimestampType) && to.isWithoutZone()) {
+      return (row, i) -> LocalDateTime.ofInstant(instant(row.getLong(i)), zone);
     } else if (from instanceof DayTimeIntervalType) {
       return (row, i) -> Duration.of(row.getLong(i), ChronoUnit.MICROS);
     } else if (from instanceof TimeType) {

@@ -153,13 +153,18 @@ class SparkRulesTest {
   }
 
   @Test
-  void aLocalTimeBecomesAnInstantInTheZoneOfTheSession() throws IOException {
+  void aLocalTimeIsInUtcWhereAColumnOfInstantsNamesNoZone() throws IOException {
     Sql.run(data, STANDARD, "CREATE TABLE e (moment TIMESTAMP WITH TIME ZONE)");
     for (String kind : List.of("TIMESTAMP", "TIMESTAMP_NTZ", "DATE", "")) {
       writer(Sparks.local().sql("SELECT " + kind + " '2026-01-15' AS moment"), "e")
           .save(data.toString());
     }
-    assertThat(lines(read(data, "e"))).hasSize(4).containsOnly("2026-01-15T08:00:00Z");
+    assertThat(lines(read(data, "e")))
+        .containsExactlyInAnyOrder(
+            "2026-01-15T08:00:00Z",
+            "2026-01-15T00:00:00Z",
+            "2026-01-15T00:00:00Z",
+            "2026-01-15T00:00:00Z");
   }
 
   private SparkSession withCatalog() {

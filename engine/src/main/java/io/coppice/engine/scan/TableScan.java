@@ -80,18 +80,6 @@ public final class TableScan {
     this.options = options;
   }
 
-  /**
-   * A scan whose {@link #name} is empty.
-   *
-   * @deprecated use {@code Table.newScan()} or {@link ScanCatalog#newScan}
-   */
-  @Deprecated
-  @Internal
-  @SuppressWarnings("InlineMeSuggester")
-  public static TableScan of(ScanSource source) {
-    return of(TableName.of(""), source);
-  }
-
   /** Use {@code Table.newScan()} or {@link ScanCatalog#newScan}. */
   @Internal
   public static TableScan of(ScanSource source) {
