@@ -1,28 +1,23 @@
 package io.coppice.calcite;
 
 import java.util.List;
-import org.apache.calcite.adapter.enumerable.EnumerableRules;
 import org.apache.calcite.plan.RelOptLattice;
 import org.apache.calcite.plan.RelOptMaterialization;
 import org.apache.calcite.plan.RelOptPlanner;
 import org.apache.calcite.plan.RelOptRule;
-import org.apache.calcite.plan.RelOptUtil;
 import org.apache.calcite.plan.RelTraitSet;
 import org.apache.calcite.plan.hep.HepMatchOrder;
 import org.apache.calcite.plan.hep.HepProgram;
 import org.apache.calcite.rel.RelHomogeneousShuttle;
 import org.apache.calcite.rel.RelNode;
-import org.apache.calcite.rel.core.Join;
 import org.apache.calcite.rel.logical.LogicalFilter;
 import org.apache.calcite.rel.metadata.DefaultRelMetadataProvider;
 import org.apache.calcite.rel.metadata.RelMetadataProvider;
 import org.apache.calcite.rel.rules.CoreRules;
 import org.apache.calcite.rel.rules.JoinPushThroughJoinRule;
-import org.apache.calcite.rel.type.RelDataType;
 import org.apache.calcite.rex.RexBuilder;
 import org.apache.calcite.rex.RexNode;
 import org.apache.calcite.rex.RexUtil;
-import org.apache.calcite.sql.type.SqlTypeUtil;
 import org.apache.calcite.tools.Program;
 import org.apache.calcite.tools.Programs;
 
@@ -110,19 +105,6 @@ final class Planning {
         });
   }
 
-  /** The code that Calcite generates for a merge join by a BOOLEAN does not compile. */
-  private static boolean joinsByBoolean(RelNode plan) {
-    if (plan instanceof Join join) {
-      List<RelDataType> left = RelOptUtil.getFieldTypeList(join.getLeft().getRowType());
-      if (join.analyzeCondition().leftKeys.stream()
-          .map(left::get)
-          .anyMatch(SqlTypeUtil::isBoolean)) {
-        return true;
-      }
-    }
-    return plan.getInputs().stream().anyMatch(Planning::joinsByBoolean);
-  }
-
   private static RelNode chooseOperators(
       RelOptPlanner planner,
       RelNode plan,
@@ -134,9 +116,6 @@ final class Planning {
       return new EnumerableScan(scan);
     }
     JOIN_SEARCH.forEach(planner::removeRule);
-    if (joinsByBoolean(plan)) {
-      planner.removeRule(EnumerableRules.ENUMERABLE_MERGE_JOIN_RULE);
-    }
     return Programs.standard(METADATA, false)
         .run(planner, plan, traits, materializations, lattices);
   }

@@ -55,7 +55,7 @@ final class PushdownRules {
           PushdownRules::refuse);
 
   static final List<RelOptRule> ALL =
-      List.of(FILTER, PROJECT, LIMIT, COUNT, SORTED, TO_ENUMERABLE, ONLY_INSERT);
+      List.of(FILTER, PROJECT, LIMIT, COUNT, SORTED, TO_ENUMERABLE, ONLY_INSERT, BooleanKeys.RULE);
 
   private PushdownRules() {}
 
@@ -204,7 +204,7 @@ final class PushdownRules {
         });
   }
 
-  private record RuleConfig(
+  record RuleConfig(
       String description,
       RelRule.OperandTransform operandSupplier,
       RelBuilderFactory relBuilderFactory,

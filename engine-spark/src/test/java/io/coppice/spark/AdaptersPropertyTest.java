@@ -12,7 +12,6 @@ import io.coppice.engine.scan.ScanCatalog;
 import io.coppice.engine.scan.ScanPlan;
 import io.coppice.engine.scan.TableScan;
 import io.coppice.fixtures.Sweep;
-import io.coppice.language.type.PlainType;
 import io.coppice.parts.row.RowCursor;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -329,13 +328,7 @@ class AdaptersPropertyTest {
       routes.forEach(
           (name, route) -> {
             boolean plain = name.equals("Calcite's driver");
-            // With its own planner, Calcite cannot compile a merge join by a BOOLEAN that is NOT
-            // NULL.
-            boolean broken =
-                plain
-                    && sql.contains("JOIN")
-                    && key.type().withoutLowCardinality() == PlainType.BOOL;
-            if (!broken && (!orders || route.dialect().orders(key.type()))) {
+            if (!orders || route.dialect().orders(key.type())) {
               boolean cuts = plain && key != null && key.isFine();
               check(name, sql, expected, cuts, () -> lines(route.rows(sql, List.of())));
             }
