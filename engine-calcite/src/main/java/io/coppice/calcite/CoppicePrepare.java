@@ -153,7 +153,7 @@ final class CoppicePrepare extends CalcitePrepareImpl {
 
         @Override
         public Bindable<Object> getBindable(Meta.CursorFactory cursors) {
-          return context -> scan.rows(new StatementScans(), context);
+          return context -> scan.rows(StatementScans.only(), context);
         }
 
         @Override

@@ -28,19 +28,19 @@ final class EnumerableScan extends CoppiceScan implements EnumerableRel {
   }
 
   /** The rows of one execution. */
-  Enumerable<Object> rows(StatementScans statement, DataContext context) {
+  Enumerable<Object> rows(StatementScans.Scan place, DataContext context) {
     return new AbstractEnumerable<>() {
       @Override
       public Enumerator<Object> enumerator() {
-        return new ScanEnumerator(request(), statement, getCluster().getTypeFactory(), context);
+        return new ScanEnumerator(request(), place, getCluster().getTypeFactory(), context);
       }
     };
   }
 
   @Override
   public Result implement(EnumerableRelImplementor implementor, Prefer prefer) {
-    StatementScans statement = StatementScans.add(implementor, this);
-    Function<DataContext, Enumerable<Object>> rows = context -> rows(statement, context);
+    StatementScans.Scan place = StatementScans.add(implementor, this);
+    Function<DataContext, Enumerable<Object>> rows = context -> rows(place, context);
     return implementor.result(
         PhysTypeImpl.of(implementor.getTypeFactory(), getRowType(), JavaRowFormat.ARRAY),
         Blocks.toBlock(GeneratedCalls.call(implementor, rows, implementor.getRootExpression())));

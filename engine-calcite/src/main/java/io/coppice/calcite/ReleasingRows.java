@@ -7,7 +7,10 @@ import org.apache.calcite.linq4j.DelegatingEnumerator;
 import org.apache.calcite.linq4j.Enumerable;
 import org.apache.calcite.linq4j.Enumerator;
 
-/** The rows of an execution. Its snapshots are closed after the last row, or after a failure. */
+/**
+ * The rows of an execution. Its scans and snapshots are closed after the last row, or after a
+ * failure.
+ */
 final class ReleasingRows<T> extends AbstractEnumerable<T> {
   private final Enumerable<T> rows;
   private final DataContext context;

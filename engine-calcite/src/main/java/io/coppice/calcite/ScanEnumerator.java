@@ -1,6 +1,5 @@
 package io.coppice.calcite;
 
-import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.scan.ScanPlan;
@@ -8,9 +7,6 @@ import io.coppice.parts.row.RowCursor;
 import io.coppice.parts.scan.BatchStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.util.ArrayDeque;
-import java.util.Deque;
-import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.calcite.DataContext;
@@ -24,22 +20,27 @@ import org.apache.calcite.runtime.FlatLists;
  */
 final class ScanEnumerator implements Enumerator<Object> {
   private final ScanRequest request;
-  private final StatementScans statement;
+  private final StatementScans.Scan place;
+  private final StatementScans.Execution execution;
   private final DataContext context;
   private final TypeMapping[] mappings;
   private final AtomicBoolean cancelled;
-  private final Deque<AutoCloseable> owned = new ArrayDeque<>();
+
+  /** Stands for it in the execution, which must not keep the context reachable. */
+  private final Object owner = new Object();
+
   private RowCursor cursor;
   private Object current;
   private boolean ended;
 
   ScanEnumerator(
       ScanRequest request,
-      StatementScans statement,
+      StatementScans.Scan place,
       RelDataTypeFactory types,
       DataContext context) {
     this.request = request;
-    this.statement = statement;
+    this.place = place;
+    this.execution = place.in(context);
     this.context = context;
     this.mappings =
         request.columns().stream()
@@ -73,15 +74,12 @@ final class ScanEnumerator implements Enumerator<Object> {
   }
 
   private <T extends AutoCloseable> T own(T resource) {
-    owned.push(resource);
-    return resource;
+    return execution.own(owner, resource);
   }
 
   private ScanPlan plan() throws IOException {
     return own(
-        statement
-            .bind(request.toScan(context), request.table().database().catalog(), context)
-            .plan());
+        execution.plan(place, request.toScan(context), request.table().database().catalog()));
   }
 
   private BatchStream open(ScanPlan plan) {
@@ -144,10 +142,8 @@ final class ScanEnumerator implements Enumerator<Object> {
   public void close() {
     ended = true;
     cursor = null;
-    List<AutoCloseable> all = List.copyOf(owned);
-    owned.clear();
     try {
-      Closing.all(all);
+      execution.disown(owner);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -3,101 +3,172 @@ package io.coppice.calcite;
 import com.google.common.collect.MapMaker;
 import io.coppice.base.error.Closing;
 import io.coppice.engine.scan.ScanCatalog;
+import io.coppice.engine.scan.ScanPlan;
 import io.coppice.engine.scan.ScanSnapshot;
 import io.coppice.engine.scan.TableScan;
 import io.coppice.language.statement.TableName;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.ref.Cleaner;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.calcite.DataContext;
+import org.apache.calcite.adapter.enumerable.EnumerableHashJoin;
+import org.apache.calcite.adapter.enumerable.EnumerableMergeJoin;
 import org.apache.calcite.adapter.enumerable.EnumerableRelImplementor;
 import org.apache.calcite.rel.RelNode;
+import org.apache.calcite.rel.core.SetOp;
 
 /**
- * The tables that one statement scans. Each execution reads those of a catalog from one snapshot.
+ * The scans of one statement. Each execution reads the tables of a catalog from one snapshot.
  *
- * <p>Calcite does not tell a table when an execution ends. So the snapshots are closed by {@link
- * #release}, or else when the execution's context is unreachable. Thread-safe once the statement is
- * prepared.
+ * <p>Calcite does not tell a table when an execution ends. So the snapshots are closed once no scan
+ * can begin any more; the open plans keep their files. What is left is closed by {@link #release},
+ * or else when the execution's context is unreachable. Thread-safe once the statement is prepared.
  */
 final class StatementScans {
   private static final String KEY = StatementScans.class.getName();
   private static final Cleaner CLEANER = Cleaner.create();
-  private static final Map<DataContext, Execution> RUNNING = new MapMaker().weakKeys().makeMap();
+  private static final Map<DataContext, Map<StatementScans, Execution>> RUNNING =
+      new MapMaker().weakKeys().makeMap();
 
   private final Map<ScanCatalog, Set<TableName>> tables = new HashMap<>();
-  private int scanCount;
 
-  /** Whether an operator may read its input again. */
-  private boolean joins;
+  /** For each scan, whether an execution begins it at most once. */
+  private final List<Boolean> once = new ArrayList<>();
 
-  private record Execution(Map<ScanCatalog, ScanSnapshot> snapshots) implements Runnable {
-    @Override
-    public void run() {
+  /** One of the scans. */
+  record Scan(StatementScans statement, int number) {
+    /** The execution that a context stands for. */
+    Execution in(DataContext context) {
+      return RUNNING
+          .computeIfAbsent(context, any -> new ConcurrentHashMap<>())
+          .computeIfAbsent(
+              statement,
+              any -> {
+                Execution execution = new Execution(statement.tables, statement.once);
+                CLEANER.register(context, execution::close);
+                return execution;
+              });
+    }
+  }
+
+  /** What an execution holds. Nothing in it refers to the context. */
+  static final class Execution {
+    private final Map<ScanCatalog, Set<TableName>> tables;
+    private final List<Boolean> once;
+    private final Map<ScanCatalog, ScanSnapshot> snapshots = new HashMap<>();
+    private final Set<Integer> begun = new HashSet<>();
+
+    /** The resources of each open scan. Calcite closes none when an expression fails. */
+    private final Map<Object, List<AutoCloseable>> owned = new HashMap<>();
+
+    private Execution(Map<ScanCatalog, Set<TableName>> tables, List<Boolean> once) {
+      this.tables = tables;
+      this.once = once;
+    }
+
+    /** A statement's only scan is its own snapshot, unless it is repeated. */
+    synchronized ScanPlan plan(Scan place, TableScan scan, ScanCatalog catalog) throws IOException {
+      if (once.equals(List.of(true))) {
+        return scan.plan();
+      }
+      // A program that binds a plan itself may give one context to several executions.
+      if (once.get(place.number) && begun.contains(place.number)) {
+        closeSnapshots();
+      }
+      begun.add(place.number);
+      if (!snapshots.containsKey(catalog)) {
+        snapshots.put(catalog, catalog.snapshot(tables.get(catalog)));
+      }
       try {
-        Closing.all(List.copyOf(snapshots.values()));
+        return scan.in(snapshots.get(catalog)).plan();
+      } finally {
+        if (begun.size() == once.size() && !once.contains(false)) {
+          closeSnapshots();
+        }
+      }
+    }
+
+    private void closeSnapshots() throws IOException {
+      List<ScanSnapshot> all = List.copyOf(snapshots.values());
+      snapshots.clear();
+      begun.clear();
+      Closing.all(all);
+    }
+
+    /** Keeps a resource until it is {@link #disown disowned}, or the execution ends. */
+    synchronized <T extends AutoCloseable> T own(Object owner, T resource) {
+      owned.computeIfAbsent(owner, any -> new ArrayList<>()).add(0, resource);
+      return resource;
+    }
+
+    /** Closes the resources of an owner, the latest first. */
+    synchronized void disown(Object owner) throws IOException {
+      Closing.all(Optional.ofNullable(owned.remove(owner)).orElse(List.of()));
+    }
+
+    private synchronized void close() {
+      List<AutoCloseable> all = new ArrayList<>();
+      owned.values().forEach(all::addAll);
+      owned.clear();
+      all.add(this::closeSnapshots);
+      try {
+        Closing.all(all);
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }
     }
   }
 
+  /** The scan of a statement that has no other operator. */
+  static Scan only() {
+    StatementScans all = new StatementScans();
+    all.once.add(true);
+    return new Scan(all, 0);
+  }
+
   /** Notes a scan of the statement whose code is being generated. */
-  static StatementScans add(EnumerableRelImplementor implementor, CoppiceScan scan) {
+  static Scan add(EnumerableRelImplementor implementor, CoppiceScan scan) {
     StatementScans all =
         (StatementScans) implementor.map.computeIfAbsent(KEY, any -> new StatementScans());
     CoppiceTable table = scan.request().table();
     all.tables
         .computeIfAbsent(table.database().catalog(), any -> new HashSet<>())
         .add(table.scan().name());
-    all.scanCount++;
+    Set<Boolean> readOnce = new HashSet<>();
     RelNode root = scan.getCluster().getPlanner().getRoot();
-    all.joins |= root == null || hasSeveralInputs(root);
-    return all;
-  }
-
-  private static boolean hasSeveralInputs(RelNode node) {
-    List<RelNode> inputs = node.stripped().getInputs();
-    return inputs.size() > 1 || (inputs.size() == 1 && hasSeveralInputs(inputs.get(0)));
-  }
-
-  /** A scan as an execution reads it. One that is planned only once is its own snapshot. */
-  TableScan bind(TableScan scan, ScanCatalog catalog, DataContext context) {
-    if (scanCount <= 1 && !joins) {
-      return scan;
+    if (root != null) {
+      find(scan, root, true, readOnce);
     }
-    return scan.in(
-        RUNNING
-            .computeIfAbsent(context, StatementScans::begin)
-            .snapshots()
-            .computeIfAbsent(catalog, this::take));
+    all.once.add(readOnce.equals(Set.of(true)));
+    return new Scan(all, all.once.size() - 1);
   }
 
-  private static Execution begin(DataContext context) {
-    Execution execution = new Execution(new ConcurrentHashMap<>());
-    CLEANER.register(context, execution);
-    return execution;
-  }
-
-  private ScanSnapshot take(ScanCatalog catalog) {
-    try {
-      return catalog.snapshot(tables.get(catalog));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+  /** Notes for each place of a scan in a plan whether it is read at most once. */
+  private static void find(RelNode scan, RelNode plan, boolean once, Set<Boolean> found) {
+    RelNode node = plan.stripped();
+    if (node.equals(scan)) {
+      found.add(once);
+    }
+    boolean eachOnce =
+        node instanceof SetOp
+            || node instanceof EnumerableHashJoin
+            || node instanceof EnumerableMergeJoin;
+    for (int i = 0; i < node.getInputs().size(); i++) {
+      find(scan, node.getInput(i), once && (i == 0 || eachOnce), found);
     }
   }
 
-  /** Closes the snapshots of an execution that has ended. */
+  /** Closes the scans and snapshots of an execution that has ended. */
   static void release(DataContext context) {
-    Execution execution = RUNNING.remove(context);
-    if (execution != null) {
-      execution.run();
-    }
+    Optional.ofNullable(RUNNING.remove(context))
+        .ifPresent(all -> all.values().forEach(Execution::close));
   }
 }

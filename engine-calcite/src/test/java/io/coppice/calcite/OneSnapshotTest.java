@@ -17,16 +17,28 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.apache.calcite.DataContext;
+import org.apache.calcite.DataContexts;
+import org.apache.calcite.adapter.enumerable.EnumerableInterpretable;
+import org.apache.calcite.adapter.enumerable.EnumerableRel;
+import org.apache.calcite.rel.RelRoot;
+import org.apache.calcite.runtime.Bindable;
+import org.apache.calcite.runtime.Hook;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** All scans of a statement see the tables of one moment. */
 class OneSnapshotTest {
@@ -133,13 +145,16 @@ class OneSnapshotTest {
     }
   }
 
-  @Test
-  void theOwnDriverClosesASnapshotWithItsResult() throws IOException, SQLException {
+  private CoppiceSchema closedTables() throws IOException {
     try (CalciteFixture db = new CalciteFixture(directory)) {
       createTables(db);
     }
-    CoppiceSchema schema = CoppiceSchema.of(ScanCatalog.ofDirectory(directory), "default");
-    try (Connection calcite = CalciteFixture.connect(Way.COPPICE_DRIVER, schema, "UTC");
+    return CoppiceSchema.of(ScanCatalog.ofDirectory(directory), "default");
+  }
+
+  @Test
+  void theOwnDriverClosesASnapshotWithItsResult() throws IOException, SQLException {
+    try (Connection calcite = CalciteFixture.connect(Way.COPPICE_DRIVER, closedTables(), "UTC");
         Statement statement = calcite.createStatement()) {
       try (ResultSet unread = statement.executeQuery("SELECT k FROM a UNION ALL SELECT k FROM b")) {
         assertThat(unread.next()).isTrue();
@@ -149,6 +164,55 @@ class OneSnapshotTest {
       assertThatThrownBy(() -> rows(calcite, "SELECT 1 / (a.v + b.v) FROM a, b"))
           .hasStackTraceContaining("zero");
       assertThat(leases()).isEmpty();
+    }
+  }
+
+  @Test
+  void calcitesDriverClosesTheSnapshotOfAJoinWithItsScans() throws IOException, SQLException {
+    try (Connection calcite = CalciteFixture.connect(Way.CALCITE_DRIVER, closedTables(), "UTC");
+        Statement statement = calcite.createStatement()) {
+      for (String sql : List.of(CHECKS.get(0), CHECKS.get(1), CHECKS.get(3))) {
+        assertThat(rows(statement.executeQuery(sql))).containsExactly("0");
+        assertThat(leases()).as(sql).isEmpty();
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "SELECT sum(1 / v) FROM a",
+        "SELECT 1 / v FROM a ORDER BY 1",
+        "SELECT count(*) FROM a JOIN b ON a.k = 1 / b.v"
+      })
+  void anExpressionThatFailsLeavesNoScanOpen(String sql) throws IOException, SQLException {
+    try (Connection calcite = CalciteFixture.connect(Way.COPPICE_DRIVER, closedTables(), "UTC")) {
+      assertThatThrownBy(() -> rows(calcite, sql)).hasStackTraceContaining("zero");
+      assertThat(leases()).isEmpty();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"a.k = b.k", "a.k >= b.k AND a.k + b.k <> 1"})
+  void aContextThatIsUsedAgainSeesNewRows(String condition) throws IOException, SQLException {
+    try (CalciteFixture db = new CalciteFixture(directory);
+        Connection calcite = db.connect(Way.CALCITE_DRIVER)) {
+      createTables(db);
+      AtomicReference<RelRoot> plan = new AtomicReference<>();
+      Consumer<RelRoot> note = plan::set;
+      Hook.Closeable noting = Hook.PLAN_BEFORE_IMPLEMENTATION.addThread(note);
+      try (noting) {
+        calcite.prepareStatement("SELECT a.k FROM a JOIN b ON " + condition).close();
+      }
+      Map<String, Object> values = new HashMap<>();
+      Bindable<?> bound =
+          EnumerableInterpretable.toBindable(
+              values, null, (EnumerableRel) plan.get().rel, EnumerableRel.Prefer.ARRAY);
+      DataContext context = DataContexts.of(values);
+      assertThat(bound.bind(context).count()).isOne();
+      transfer(new Session(db.engine), 1);
+      assertThat(bound.bind(context).count()).isEqualTo(2);
+      StatementScans.release(context);
     }
   }
 
