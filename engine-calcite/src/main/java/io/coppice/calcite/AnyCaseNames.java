@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.apache.calcite.jdbc.CalcitePrepare;
@@ -91,6 +92,8 @@ final class AnyCaseNames extends CalciteCatalogReader {
         sources.addAll(List.of(join.getLeft(), join.getRight()));
       } else if (node instanceof SqlInsert insert) {
         sources.add(insert.getTargetTable());
+      } else if (node.getKind() == SqlKind.EXPLICIT_TABLE) {
+        sources.add(((SqlCall) node).operand(0));
       }
     }
     Set<String> qualifiers = new HashSet<>(defaultSchema);
@@ -110,6 +113,20 @@ final class AnyCaseNames extends CalciteCatalogReader {
             .ifPresent(found -> columns.addAll(found.getRowType().getFieldNames()));
       }
     }
+    Set<String> aliases = new HashSet<>();
+    for (SqlNode node : nodes) {
+      if (node instanceof SqlCall call && call.getKind() == SqlKind.AS) {
+        call.getOperandList().stream().skip(1).forEach(alias -> aliases.add(alias.toString()));
+      }
+    }
+    respellColumns(
+        statement,
+        List.of(),
+        name ->
+            !tables.contains(name)
+                && name.isSimple()
+                && columns.contains(name.getSimple())
+                && !aliases.contains(name.getSimple()));
     for (SqlNode node : nodes) {
       if (node instanceof SqlIdentifier name && !tables.contains(name)) {
         List<String> names = new ArrayList<>(name.names);
@@ -128,6 +145,60 @@ final class AnyCaseNames extends CalciteCatalogReader {
         respellAliases(ordered);
       }
     }
+  }
+
+  /**
+   * Respells the names that are exactly those of columns, but only of tables which they cannot see.
+   *
+   * @param scopes the columns of the queries around the node, the innermost first
+   */
+  private void respellColumns(
+      SqlNode node, List<List<String>> scopes, Predicate<SqlIdentifier> taken) {
+    if (node instanceof SqlIdentifier name) {
+      if (taken.test(name) && scopes.stream().noneMatch(one -> one.contains(name.getSimple()))) {
+        scopes.stream()
+            .flatMap(scope -> spelled(name.getSimple(), scope).stream())
+            .findFirst()
+            .ifPresent(column -> name.setNames(List.of(column), null));
+      }
+    } else if (node instanceof SqlInsert insert) {
+      respellColumns(insert.getSource(), scopes, taken);
+      columnsOf(insert.getTargetTable())
+          .ifPresent(all -> respellColumns(insert.getTargetColumnList(), List.of(all), taken));
+    } else if (node instanceof SqlOrderBy ordered) {
+      respellColumns(ordered.query, scopes, taken);
+      respellColumns(ordered.orderList, scopesIn(ordered.query, scopes), taken);
+    } else {
+      List<List<String>> inner = node instanceof SqlSelect ? scopesIn(node, scopes) : scopes;
+      children(node).forEach(child -> respellColumns(child, inner, taken));
+    }
+  }
+
+  /** None, unless the query reads only tables. */
+  private List<List<String>> scopesIn(SqlNode query, List<List<String>> outer) {
+    return (query instanceof SqlSelect select
+            ? columnsOf(select.getFrom())
+            : Optional.<List<String>>empty())
+        .map(own -> Stream.concat(Stream.of(own), outer.stream()).toList())
+        .orElse(List.of());
+  }
+
+  private Optional<List<String>> columnsOf(SqlNode source) {
+    if (source instanceof SqlIdentifier name) {
+      return Optional.ofNullable(getTable(name.names))
+          .map(table -> table.getRowType().getFieldNames());
+    } else if (source instanceof SqlJoin join) {
+      return columnsOf(join.getLeft())
+          .flatMap(
+              left ->
+                  columnsOf(join.getRight())
+                      .map(right -> Stream.concat(left.stream(), right.stream()).toList()));
+    }
+    return source instanceof SqlCall call
+            && call.getKind() == SqlKind.AS
+            && call.operandCount() == 2
+        ? columnsOf(call.operand(0))
+        : Optional.empty();
   }
 
   /** ORDER BY would otherwise take the name of a result for that of a table's column. */
@@ -150,13 +221,16 @@ final class AnyCaseNames extends CalciteCatalogReader {
     }
   }
 
-  private static Stream<SqlNode> nodes(SqlNode node) {
+  private static Stream<SqlNode> children(SqlNode node) {
     List<SqlNode> children =
         node instanceof SqlCall call
             ? call.getOperandList()
             : node instanceof SqlNodeList list ? list : List.of();
-    return Stream.concat(
-        Stream.of(node), children.stream().filter(Objects::nonNull).flatMap(AnyCaseNames::nodes));
+    return children.stream().filter(Objects::nonNull);
+  }
+
+  private static Stream<SqlNode> nodes(SqlNode node) {
+    return Stream.concat(Stream.of(node), children(node).flatMap(AnyCaseNames::nodes));
   }
 
   /** A name is looked for among the queries of WITH, in the default schema, and from the root. */

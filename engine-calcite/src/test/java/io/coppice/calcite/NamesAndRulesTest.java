@@ -66,6 +66,10 @@ class NamesAndRulesTest {
         "SELECT -total AS Total FROM orders ORDER BY TOTAL LIMIT 1; -20",
         "SELECT o.total FROM orders o JOIN TWIN t ON o.ID = t.id; 10",
         "SELECT ID FROM orders, TWIN LIMIT 1; 2",
+        "SELECT total FROM Orders WHERE ID = 2 UNION ALL SELECT Id FROM TWIN WHERE Id < 0; 10",
+        "SELECT ID FROM Orders WHERE Id IN (SELECT ID FROM TWIN) ORDER BY ID; 2",
+        "SELECT Id FROM ORDERS WHERE EXISTS (SELECT 1 FROM TWIN WHERE ID = Id); 2",
+        "SELECT count(*) FROM (TABLE orders); 2",
         "WITH Big AS (SELECT ID AS k FROM orders WHERE TOTAL > 10) SELECT big.K FROM BIG; 1"
       })
   void aNameInAnotherCaseIsFoundAndAnExactOneWins(String sql, String row) throws SQLException {
