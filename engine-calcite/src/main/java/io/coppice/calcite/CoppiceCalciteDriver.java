@@ -5,6 +5,7 @@ import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.List;
 import java.util.Properties;
 import org.apache.calcite.avatica.AvaticaConnection;
 import org.apache.calcite.avatica.ConnectStringParser;
@@ -13,7 +14,9 @@ import org.apache.calcite.jdbc.CalciteConnection;
 import org.apache.calcite.jdbc.CalciteFactory;
 import org.apache.calcite.jdbc.Driver;
 import org.apache.calcite.jdbc.JavaTypeFactoryImpl;
+import org.apache.calcite.rel.type.RelDataType;
 import org.apache.calcite.rel.type.RelDataTypeSystem;
+import org.apache.calcite.sql.type.SqlTypeMappingRule;
 
 /**
  * Calcite's JDBC driver, set up for Coppice. Its URLs begin with {@code jdbc:calcite-coppice:} and
@@ -77,6 +80,12 @@ public final class CoppiceCalciteDriver extends Driver {
           @Override
           public Charset getDefaultCharset() {
             return StandardCharsets.UTF_8;
+          }
+
+          @Override
+          public RelDataType leastRestrictive(List<RelDataType> all, SqlTypeMappingRule rule) {
+            return MixedTimes.commonType(all, this)
+                .orElseGet(() -> super.leastRestrictive(all, rule));
           }
         };
     AvaticaConnection connection =

@@ -20,6 +20,7 @@ import org.apache.calcite.plan.Convention;
 import org.apache.calcite.plan.RelOptPlanner;
 import org.apache.calcite.plan.RelOptRule;
 import org.apache.calcite.plan.RelOptTable;
+import org.apache.calcite.plan.RelOptUtil;
 import org.apache.calcite.plan.RelTraitSet;
 import org.apache.calcite.prepare.Prepare;
 import org.apache.calcite.rel.RelNode;
@@ -31,6 +32,7 @@ import org.apache.calcite.rel.logical.LogicalProject;
 import org.apache.calcite.rel.type.RelDataType;
 import org.apache.calcite.rex.RexBuilder;
 import org.apache.calcite.rex.RexDynamicParam;
+import org.apache.calcite.rex.RexInputRef;
 import org.apache.calcite.rex.RexNode;
 import org.apache.calcite.sql.type.SqlTypeUtil;
 import org.apache.calcite.sql2rel.RelStructuredTypeFlattener;
@@ -61,9 +63,11 @@ final class CoppiceInsert extends TableModify
   }
 
   /**
-   * @param rows with a field for each column of the table
+   * @param written with a field for each column of the table
    */
-  static CoppiceInsert of(RelOptTable table, Prepare.CatalogReader catalog, RelNode rows) {
+  static CoppiceInsert of(RelOptTable table, Prepare.CatalogReader catalog, RelNode written) {
+    MixedTimes times = new MixedTimes(written.getCluster());
+    RelNode rows = times.casts(written);
     CoppiceTable target = table.unwrapOrThrow(CoppiceTable.class);
     RexBuilder rex = rows.getCluster().getRexBuilder();
     RelNode input = rows instanceof Project project ? project.getInput() : rows;
@@ -81,7 +85,12 @@ final class CoppiceInsert extends TableModify
         boolean converts =
             SqlTypeUtil.isDatetime(type)
                 && type.getSqlTypeName() != value.getType().getSqlTypeName();
-        values.add(converts ? rex.makeCast(type, value, true, false) : value);
+        MixedTimes.Kind kind = MixedTimes.Kind.of(target.columns().get(i).type());
+        if (value instanceof RexInputRef field && isUsedOnce(field, all)) {
+          input = times.fieldAs(kind, input, field.getIndex());
+        }
+        RexNode typed = converts ? rex.makeCast(type, value, true, false) : value;
+        values.add(times.as(kind, typed, List.of(input)));
         columns.add(target.columns().get(i));
       }
     }
@@ -95,8 +104,11 @@ final class CoppiceInsert extends TableModify
         rows.getCluster().traitSetOf(Convention.NONE), table, catalog, given, columns);
   }
 
-  boolean storesFineTimes() {
-    return columns.stream().anyMatch(table.unwrapOrThrow(CoppiceTable.class)::isFine);
+  private static boolean isUsedOnce(RexInputRef field, List<? extends RexNode> values) {
+    return values.stream()
+            .filter(one -> RelOptUtil.InputFinder.bits(one).get(field.getIndex()))
+            .count()
+        == 1;
   }
 
   @Override

@@ -73,9 +73,9 @@ final class CoppiceTable extends AbstractQueryableTable
     return TypeMapping.of(column.type(), options.fineTimes(), types);
   }
 
-  /** Whether a column is a timestamp that has all its digits only in the wide form. */
+  /** Whether a column has times that keep all their digits only in the wide form. */
   boolean isFine(ColumnDefinition column) {
-    return options.fineTimes() == FineTimes.EXACT && WideTime.isFine(column.type());
+    return options.fineTimes() == FineTimes.EXACT && column.type().contains(WideTime::isFine);
   }
 
   TableScan scan() {

@@ -70,6 +70,13 @@ final class FilterTranslator {
       if (millis.isPresent()) {
         return new Side(millis.get().node, millis.get().margin.plus(FINE_MARGIN));
       }
+      Optional<Side> shifted =
+          WideTime.inside(WideTime.TO_INSTANT, node)
+              .or(() -> WideTime.inside(WideTime.TO_WALL, node))
+              .map(Side::of);
+      if (shifted.isPresent()) {
+        return new Side(shifted.get().node, shifted.get().margin.plus(CAST_MARGIN));
+      }
       if (node.getKind() == SqlKind.CAST
           && node instanceof RexCall cast
           && cast.operands.size() == 1) {
@@ -174,8 +181,9 @@ final class FilterTranslator {
       return Optional.of(new Translation(open, false, true));
     }
     Parameters.check(parameter, context.get());
+    Duration cut = WideTime.isTimestamp(type) ? FINE_MARGIN : Duration.ZERO;
     return Constants.ofParameter(context.get().get(parameter.getName()), type)
-        .flatMap(value -> compare(side, operator, value, margin));
+        .flatMap(value -> compare(side, operator, value, margin.plus(cut)));
   }
 
   /** Calcite would round one side of a comparison between an exact and an approximate number. */

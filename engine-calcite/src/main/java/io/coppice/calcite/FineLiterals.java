@@ -16,6 +16,7 @@ import org.apache.calcite.sql.SqlDataTypeSpec;
 import org.apache.calcite.sql.SqlLiteral;
 import org.apache.calcite.sql.SqlNode;
 import org.apache.calcite.sql.SqlNodeList;
+import org.apache.calcite.sql.SqlTimestampLiteral;
 import org.apache.calcite.sql.SqlUnknownLiteral;
 import org.apache.calcite.sql.fun.SqlStdOperatorTable;
 import org.apache.calcite.sql.parser.SqlParserPos;
@@ -49,18 +50,25 @@ final class FineLiterals extends RexBuilder {
   }
 
   private static void visit(SqlNode node, Consumer<SqlNode> replace) {
-    if (!(node instanceof SqlUnknownLiteral literal)) {
+    SqlTypeName type;
+    String written;
+    if (node instanceof SqlUnknownLiteral literal) {
+      type = SqlTypeName.get(literal.tag.replace(' ', '_'));
+      written = literal.getValue();
+    } else if (node instanceof SqlTimestampLiteral escape) {
+      type = escape.getTypeName();
+      written = escape.toFormattedString();
+    } else {
       asCasts(node);
       return;
     }
-    SqlTypeName type = SqlTypeName.get(literal.tag.replace(' ', '_'));
-    Matcher parts = WideTime.FINE_TEXT.matcher(literal.getValue());
+    Matcher parts = WideTime.FINE_TEXT.matcher(written);
     if ((type == SqlTypeName.TIMESTAMP || type == SqlTypeName.TIMESTAMP_WITH_LOCAL_TIME_ZONE)
         && parts.matches()) {
-      SqlParserPos at = literal.getParserPosition();
+      SqlParserPos at = node.getParserPosition();
       int digits = WideTime.MILLIS_DIGITS + parts.group(2).length();
       // A literal with a local time zone is in UTC, which a cast has to be told.
-      String text = literal.getValue() + (type == SqlTypeName.TIMESTAMP ? "" : " UTC");
+      String text = written + (type == SqlTypeName.TIMESTAMP ? "" : " UTC");
       replace.accept(
           SqlStdOperatorTable.CAST.createCall(
               at,
@@ -96,25 +104,6 @@ final class FineLiterals extends RexBuilder {
             WideTime.REFINE,
             List.of(millis, makeExactLiteral(finer)));
     return makeCall(millis.getType(), WideTime.NARROW, List.of(wide));
-  }
-
-  /** For an equality of the two kinds of time, Calcite would take the precision of the left one. */
-  @Override
-  public RexNode ensureType(
-      SqlParserPos at, RelDataType type, RexNode value, boolean matchNullability) {
-    RelDataType from = value.getType();
-    if (WideTime.isTimestamp(from)
-        && WideTime.isTimestamp(type)
-        && type.getSqlTypeName() != from.getSqlTypeName()
-        && type.getPrecision() < from.getPrecision()) {
-      RelDataType finer = typeFactory.createSqlType(type.getSqlTypeName(), from.getPrecision());
-      return super.ensureType(
-          at,
-          typeFactory.createTypeWithNullability(finer, type.isNullable()),
-          value,
-          matchNullability);
-    }
-    return super.ensureType(at, type, value, matchNullability);
   }
 
   /** The milliseconds of a time that was built here. */

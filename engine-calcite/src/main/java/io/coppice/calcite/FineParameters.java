@@ -1,5 +1,7 @@
 package io.coppice.calcite;
 
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
@@ -9,6 +11,9 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.Timestamp;
 import java.sql.Types;
+import java.time.Duration;
+import java.time.LocalDateTime;
+import java.time.ZoneOffset;
 import java.util.Calendar;
 import java.util.List;
 import java.util.Locale;
@@ -41,17 +46,32 @@ record FineParameters(DataContext values, List<AvaticaParameter> parameters)
       return values.get(name);
     }
     int index = Integer.parseInt(name, 1, name.length(), 10);
-    if (index < 0) {
-      Object value = values.get("?" + wideIndex(index));
-      return value instanceof Number number && !(value instanceof BigDecimal)
-          ? WideTime.Code.widen(number.longValue())
-          : value;
+    int place = index < 0 ? wideIndex(index) : index;
+    Object value = values.get("?" + place);
+    if (value == null || parameters.get(place).parameterType != Types.TIMESTAMP) {
+      return value;
     }
-    Object value = values.get(name);
-    return value instanceof BigDecimal wide
-            && parameters.get(index).parameterType == Types.TIMESTAMP
-        ? (Object) WideTime.Code.cut(wide)
-        : value;
+    BigDecimal wide = wide(value);
+    return index < 0 ? wide : (Object) WideTime.Code.cut(wide);
+  }
+
+  /** Calcite keeps a Timestamp as milliseconds and a Date as days, whatever their place. */
+  private static BigDecimal wide(Object value) {
+    if (value instanceof BigDecimal wide) {
+      return wide;
+    } else if (value instanceof Long millis) {
+      return WideTime.Code.widen(millis);
+    } else if (value instanceof Integer days) {
+      return WideTime.Code.widen(Duration.ofDays(days).toMillis());
+    } else if (value instanceof LocalDateTime local) {
+      return WideTime.of(local.toInstant(ZoneOffset.UTC));
+    } else if (value instanceof String text) {
+      return WideTime.of(TypeMapping.utc(text.contains(":") ? text : text + " 00:00"));
+    }
+    throw EngineException.of(
+        ErrorCode.BAD_ARGUMENTS,
+        "a parameter of the type TIMESTAMP is a %s; give a Timestamp, a LocalDateTime, a Date or a text",
+        value.getClass().getName());
   }
 
   @Override

@@ -5,11 +5,14 @@ import org.apache.calcite.plan.RelOptLattice;
 import org.apache.calcite.plan.RelOptMaterialization;
 import org.apache.calcite.plan.RelOptPlanner;
 import org.apache.calcite.plan.RelOptRule;
+import org.apache.calcite.plan.RelOptUtil;
 import org.apache.calcite.plan.RelTraitSet;
 import org.apache.calcite.plan.hep.HepMatchOrder;
 import org.apache.calcite.plan.hep.HepProgram;
 import org.apache.calcite.rel.RelHomogeneousShuttle;
 import org.apache.calcite.rel.RelNode;
+import org.apache.calcite.rel.core.Join;
+import org.apache.calcite.rel.core.RelFactories;
 import org.apache.calcite.rel.logical.LogicalFilter;
 import org.apache.calcite.rel.metadata.DefaultRelMetadataProvider;
 import org.apache.calcite.rel.metadata.RelMetadataProvider;
@@ -49,7 +52,8 @@ final class Planning {
           Programs.subQuery(METADATA),
           Programs.decorrelate(),
           Programs.measure(METADATA),
-          (planner, plan, traits, materializations, lattices) -> ZonelessComparisons.of(plan),
+          (planner, plan, traits, materializations, lattices) ->
+              plan.accept(new MixedTimes(plan.getCluster())),
           Planning::factorDisjunctions,
           rewrite(FILTERS_DOWN),
           Programs.of(
@@ -103,6 +107,14 @@ final class Planning {
             return filter.copy(filter.getTraitSet(), filter.getInput(), factored);
           }
         });
+  }
+
+  /** Computes the keys of a rewritten join below it, or else Calcite would use a nested loop. */
+  static RelNode withPlainKeys(Join written, Join rewritten) {
+    return written.getCondition().equals(rewritten.getCondition())
+        ? rewritten
+        : RelOptUtil.pushDownJoinConditions(
+            rewritten, RelFactories.LOGICAL_BUILDER.create(rewritten.getCluster(), null));
   }
 
   private static RelNode chooseOperators(

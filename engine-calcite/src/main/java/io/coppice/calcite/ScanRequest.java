@@ -73,7 +73,11 @@ record ScanRequest(
   /** How it returns one of its columns. */
   TypeMapping mapping(ColumnDefinition column, RelDataTypeFactory types) {
     TypeMapping mapping = table.mapping(column, types);
-    return wideTimes && table.isFine(column) ? mapping.wide(types) : mapping;
+    if (!wideTimes || !table.isFine(column)) {
+      return mapping;
+    }
+    TypeMapping wide = TypeMapping.wide(column.type(), types);
+    return new TypeMapping(WideTime.typeFor(mapping.type(), types), wide.reading(), wide.writing());
   }
 
   List<ColumnDefinition> columns() {

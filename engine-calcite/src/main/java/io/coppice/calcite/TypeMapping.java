@@ -22,6 +22,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.apache.calcite.avatica.util.ByteString;
 import org.apache.calcite.rel.type.RelDataType;
@@ -48,21 +49,34 @@ record TypeMapping(RelDataType type, UnaryOperator<Object> reading, UnaryOperato
     return value == null ? null : writing.apply(value);
   }
 
-  /** The same timestamps in their {@link WideTime wide form}. */
-  TypeMapping wide(RelDataTypeFactory types) {
-    return new TypeMapping(
-        WideTime.typeFor(type, types), value -> WideTime.of(instant(value)), writing);
+  /** The form of {@link FineTimes#EXACT} whose timestamps are {@link WideTime wide}. */
+  static TypeMapping wide(DataType declared, RelDataTypeFactory types) {
+    return of(
+        declared,
+        time -> {
+          TypeMapping narrow = timestamp(time, FineTimes.EXACT, types);
+          return new TypeMapping(
+              WideTime.typeFor(narrow.type, types),
+              value -> WideTime.of(instant(value)),
+              narrow.writing);
+        },
+        types);
   }
 
   static TypeMapping of(DataType declared, FineTimes fine, RelDataTypeFactory types) {
-    TypeMapping bare = ofBare(declared.bare(), fine, types);
+    return of(declared, time -> timestamp(time, fine, types), types);
+  }
+
+  private static TypeMapping of(
+      DataType declared, Function<DataType, TypeMapping> times, RelDataTypeFactory types) {
+    TypeMapping bare = ofBare(declared.bare(), times, types);
     boolean nullable = declared.holdsNull() || declared.bare() == PlainType.NOTHING;
     return new TypeMapping(
         types.createTypeWithNullability(bare.type, nullable), bare.reading, bare.writing);
   }
 
-  private static TypeMapping ofBare(DataType type, FineTimes fine, RelDataTypeFactory types) {
-
+  private static TypeMapping ofBare(
+      DataType type, Function<DataType, TypeMapping> times, RelDataTypeFactory types) {
     RelDataType text = types.createSqlType(SqlTypeName.VARCHAR);
     return switch (type.kind()) {
       case BOOL -> same(types.createSqlType(SqlTypeName.BOOLEAN));
@@ -92,7 +106,7 @@ record TypeMapping(RelDataType type, UnaryOperator<Object> reading, UnaryOperato
               types.createSqlType(SqlTypeName.DATE),
               value -> (int) ((LocalDate) value).toEpochDay(),
               value -> value instanceof Integer days ? LocalDate.ofEpochDay(days) : value);
-      case DATE_TIME, DATE_TIME64 -> timestamp(type, fine, types);
+      case DATE_TIME, DATE_TIME64 -> times.apply(type);
       case TIME, TIME64 -> seconds(type.scale(), types);
       case AGGREGATE ->
           new TypeMapping(
@@ -102,13 +116,13 @@ record TypeMapping(RelDataType type, UnaryOperator<Object> reading, UnaryOperato
       case ARRAY, TUPLE -> {
         List<DataType> elements = type.children().stream().distinct().toList();
         yield list(
-            of(elements.size() == 1 ? elements.get(0) : PlainType.NOTHING, fine, types), types);
+            of(elements.size() == 1 ? elements.get(0) : PlainType.NOTHING, times, types), types);
       }
       case MAP -> {
         DataType.MapType map = (DataType.MapType) type;
-        yield map(of(map.key(), fine, types), of(map.value(), fine, types), types);
+        yield map(of(map.key(), times, types), of(map.value(), times, types), types);
       }
-      case NULLABLE, LOW_CARDINALITY, ALIAS -> ofBare(type.bare(), fine, types);
+      case NULLABLE, LOW_CARDINALITY, ALIAS -> ofBare(type.bare(), times, types);
       case NOTHING -> same(types.createSqlType(SqlTypeName.ANY));
     };
   }
@@ -148,7 +162,9 @@ record TypeMapping(RelDataType type, UnaryOperator<Object> reading, UnaryOperato
         value ->
             value instanceof Long millis
                 ? Instant.ofEpochMilli(millis)
-                : value instanceof BigDecimal wide ? WideTime.instant(wide) : value);
+                : value instanceof BigDecimal wide
+                    ? WideTime.instant(WideTime.Code.truncate(wide, scale))
+                    : value);
   }
 
   /** Calcite counts the ticks of a time without a zone as those of UTC. */
@@ -156,7 +172,7 @@ record TypeMapping(RelDataType type, UnaryOperator<Object> reading, UnaryOperato
     return value instanceof LocalDateTime local ? local.toInstant(ZoneOffset.UTC) : (Instant) value;
   }
 
-  private static Instant utc(String text) {
+  static Instant utc(String text) {
     try {
       return LocalDateTime.parse(text.replace(' ', 'T')).toInstant(ZoneOffset.UTC);
     } catch (DateTimeParseException e) {

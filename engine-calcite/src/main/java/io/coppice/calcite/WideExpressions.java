@@ -3,25 +3,32 @@ package io.coppice.calcite;
 import com.google.common.collect.ImmutableList;
 import java.math.BigDecimal;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 import org.apache.calcite.avatica.util.TimeUnitRange;
 import org.apache.calcite.plan.RelOptUtil;
 import org.apache.calcite.rel.RelNode;
+import org.apache.calcite.rel.core.CorrelationId;
 import org.apache.calcite.rel.type.RelDataType;
 import org.apache.calcite.rel.type.RelDataTypeFactory;
 import org.apache.calcite.rex.RexBuilder;
 import org.apache.calcite.rex.RexCall;
+import org.apache.calcite.rex.RexCorrelVariable;
 import org.apache.calcite.rex.RexDynamicParam;
+import org.apache.calcite.rex.RexFieldAccess;
 import org.apache.calcite.rex.RexFieldCollation;
 import org.apache.calcite.rex.RexInputRef;
 import org.apache.calcite.rex.RexLiteral;
 import org.apache.calcite.rex.RexNode;
+import org.apache.calcite.rex.RexOver;
 import org.apache.calcite.rex.RexShuttle;
 import org.apache.calcite.rex.RexUtil;
 import org.apache.calcite.rex.RexWindow;
 import org.apache.calcite.sql.SqlKind;
 import org.apache.calcite.sql.SqlOperator;
+import org.apache.calcite.sql.fun.SqlStdOperatorTable;
 import org.apache.calcite.sql.type.SqlTypeName;
 import org.apache.calcite.sql.type.SqlTypeUtil;
 
@@ -34,37 +41,74 @@ final class WideExpressions extends RexShuttle {
   private static final Set<TimeUnitRange> FINE_UNITS =
       Set.of(TimeUnitRange.MICROSECOND, TimeUnitRange.NANOSECOND);
 
+  /** The window functions that only compare or pass on their arguments. */
+  private static final Set<SqlKind> PASSING =
+      Set.of(
+          SqlKind.COUNT,
+          SqlKind.MIN,
+          SqlKind.MAX,
+          SqlKind.LAG,
+          SqlKind.LEAD,
+          SqlKind.FIRST_VALUE,
+          SqlKind.LAST_VALUE,
+          SqlKind.NTH_VALUE);
+
   private final RexBuilder rex;
   private final List<RelDataType> fields;
+  private final Map<CorrelationId, RelDataType> outerRows;
+  private final boolean fineParameters;
 
   /**
    * @param inputs after their own rewriting
+   * @param outerRows the rewritten rows of the correlated subqueries around the expressions
+   * @param fineParameters whether parameters keep their digits also where they meet no fine time
    */
-  WideExpressions(RexBuilder rex, List<RelNode> inputs) {
+  WideExpressions(
+      RexBuilder rex,
+      List<RelNode> inputs,
+      Map<CorrelationId, RelDataType> outerRows,
+      boolean fineParameters) {
     this.rex = rex;
     this.fields =
         inputs.stream()
             .flatMap(input -> RelOptUtil.getFieldTypeList(input.getRowType()).stream())
             .toList();
+    this.outerRows = outerRows;
+    this.fineParameters = fineParameters;
+  }
+
+  private static Optional<RexNode> narrowed(RexNode node) {
+    return WideTime.inside(WideTime.NARROW, node)
+        .or(() -> WideTime.inside(WideTime.NARROW_ALL, node));
   }
 
   /** Whether a rewritten expression may have finer digits. */
   static boolean isFine(RexNode node) {
-    return WideTime.inside(WideTime.NARROW, node).isPresent();
+    return narrowed(node).isPresent();
   }
 
-  /** The wide form of a rewritten timestamp. */
+  /** The wide form of a rewritten expression. One without times stays as it is. */
   RexNode wide(RexNode node) {
+    if (!WideTime.hasTimes(node.getType())) {
+      return node;
+    }
     RelDataType type = wideType(node);
-    if (node instanceof RexDynamicParam parameter) {
+    if (node instanceof RexDynamicParam parameter && WideTime.isTimestamp(node.getType())) {
       return rex.makeDynamicParam(type, FineParameters.wideIndex(parameter.getIndex()));
     }
-    return WideTime.inside(WideTime.NARROW, node)
+    return narrowed(node)
         .orElseGet(
             () ->
                 RexUtil.isNullLiteral(node, true)
                     ? rex.makeNullLiteral(type)
-                    : call(type, WideTime.WIDEN, node));
+                    : convert(node, type, WideTime.WIDEN, WideTime.WIDEN_ALL, node));
+  }
+
+  private RexNode convert(
+      RexNode like, RelDataType type, SqlOperator ofOne, SqlOperator ofAll, RexNode value) {
+    return WideTime.isTimestamp(like.getType())
+        ? call(type, ofOne, value)
+        : call(type, ofAll, value, rex.makeLiteral(WideTime.shape(like.getType())));
   }
 
   /** The wide form where there may be finer digits, else the expression itself. */
@@ -74,11 +118,19 @@ final class WideExpressions extends RexShuttle {
 
   /** A rewritten expression without its finer digits. */
   RexNode cut(RexNode node) {
-    return isFine(node) ? call(node.getType(), WideTime.CUT, wide(node)) : node;
+    return isFine(node)
+        ? convert(node, node.getType(), WideTime.CUT, WideTime.CUT_ALL, wide(node))
+        : node;
   }
 
   private RelDataType wideType(RexNode node) {
     return WideTime.typeFor(node.getType(), rex.getTypeFactory());
+  }
+
+  /** The same call over the wide forms of its operands. */
+  private RexNode passing(RexCall call) {
+    return narrow(
+        call, call.clone(wideType(call), call.operands.stream().map(this::wide).toList()));
   }
 
   private RexNode call(RelDataType type, SqlOperator operator, RexNode... operands) {
@@ -86,15 +138,65 @@ final class WideExpressions extends RexShuttle {
   }
 
   private RexNode narrow(RexNode like, RexNode wide) {
-    return call(like.getType(), WideTime.NARROW, rex.ensureType(wideType(like), wide, false));
+    if (!WideTime.hasTimes(like.getType())) {
+      return wide;
+    }
+    RexNode typed =
+        WideTime.isTimestamp(like.getType()) ? rex.ensureType(wideType(like), wide, false) : wide;
+    return convert(like, like.getType(), WideTime.NARROW, WideTime.NARROW_ALL, typed);
   }
 
   @Override
   public RexNode visitInputRef(RexInputRef field) {
-    return WideTime.isTimestamp(field.getType())
-            && SqlTypeUtil.isDecimal(fields.get(field.getIndex()))
+    RelDataType type = fields.get(field.getIndex());
+    return WideTime.isWide(field.getType(), type)
         ? narrow(field, rex.makeInputRef(wideType(field), field.getIndex()))
         : field;
+  }
+
+  @Override
+  public RexNode visitFieldAccess(RexFieldAccess access) {
+    if (!(access.getReferenceExpr() instanceof RexCorrelVariable outer)
+        || !outerRows.containsKey(outer.id)) {
+      return super.visitFieldAccess(access);
+    }
+    RexNode field =
+        rex.makeFieldAccess(
+            rex.makeCorrel(outerRows.get(outer.id), outer.id), access.getField().getIndex());
+    return WideTime.isWide(access.getType(), field.getType()) ? narrow(access, field) : access;
+  }
+
+  @Override
+  public RexNode visitDynamicParam(RexDynamicParam parameter) {
+    return fineParameters && WideTime.isFine(parameter.getType())
+        ? narrow(parameter, wide(parameter))
+        : parameter;
+  }
+
+  @Override
+  public RexNode visitOver(RexOver written) {
+    RexOver over = (RexOver) super.visitOver(written);
+    if (!PASSING.contains(over.getKind())
+        || over.operands.stream().noneMatch(WideExpressions::isFine)) {
+      return over;
+    }
+    RexWindow window = over.getWindow();
+    return narrow(
+        over,
+        rex.makeOver(
+            wideType(over),
+            over.getAggOperator(),
+            over.operands.stream().map(this::wide).toList(),
+            window.partitionKeys,
+            window.orderKeys,
+            window.getLowerBound(),
+            window.getUpperBound(),
+            window.getExclude(),
+            window.isRows(),
+            true,
+            false,
+            over.isDistinct(),
+            over.ignoreNulls()));
   }
 
   @Override
@@ -106,8 +208,16 @@ final class WideExpressions extends RexShuttle {
     if (call.getKind() == SqlKind.CAST && call.operands.size() == 1) {
       return cast(call);
     }
-    if (call.operands.stream().noneMatch(WideExpressions::isFine)) {
+    boolean comparesParameter =
+        fineParameters
+            && call.isA(SqlKind.BINARY_COMPARISON)
+            && call.operands.stream().anyMatch(RexDynamicParam.class::isInstance);
+    if (!comparesParameter && call.operands.stream().noneMatch(WideExpressions::isFine)) {
       return call;
+    }
+    if (call.getOperator().equals(WideTime.TO_INSTANT)
+        || call.getOperator().equals(WideTime.TO_WALL)) {
+      return narrow(call, moved(call));
     }
     return switch (call.getKind()) {
       case SEARCH -> RexUtil.expandSearch(rex, null, written).accept(this);
@@ -121,25 +231,39 @@ final class WideExpressions extends RexShuttle {
           IS_NOT_DISTINCT_FROM,
           IS_NULL,
           IS_NOT_NULL ->
-          call.operands.stream().allMatch(operand -> WideTime.isTimestamp(operand.getType()))
+          call.operands.stream().allMatch(operand -> WideTime.hasTimes(operand.getType()))
               ? with(call, this::wide)
               : call;
-      case CASE, COALESCE ->
-          narrow(
-              call,
-              call.clone(
-                  wideType(call),
-                  call.operands.stream()
-                      .map(one -> SqlTypeUtil.isBoolean(one.getType()) ? one : wide(one))
-                      .toList()));
+      case CASE, COALESCE, ITEM, ARRAY_VALUE_CONSTRUCTOR, MAP_VALUE_CONSTRUCTOR -> passing(call);
       case EXTRACT, FLOOR ->
           call.operands.stream().anyMatch(WideExpressions::isFineUnit)
               ? call
               : with(call, this::cut);
-      case PLUS, MINUS -> WideTime.isTimestamp(call.getType()) ? narrow(call, moved(call)) : call;
-
-      default -> call;
+      case CEIL ->
+          call.operands.stream().anyMatch(WideExpressions::isFineUnit)
+              ? call
+              : with(
+                  call, one -> isFine(one) ? call(one.getType(), WideTime.RAISE, wide(one)) : one);
+      case PLUS, MINUS ->
+          WideTime.isTimestamp(call.getType()) ? narrow(call, moved(call)) : difference(call);
+      default -> call.getOperator().equals(SqlStdOperatorTable.CARDINALITY) ? passing(call) : call;
     };
+  }
+
+  /** The interval between two times ends at milliseconds, as each interval does. */
+  private RexNode difference(RexCall call) {
+    RexNode end = call.operands.get(0);
+    RexNode start = call.operands.get(1);
+    if (!WideTime.isTimestamp(end.getType()) || !WideTime.isTimestamp(start.getType())) {
+      return call;
+    }
+    RelDataType type =
+        rex.getTypeFactory().createTypeWithNullability(end.getType(), call.getType().isNullable());
+    return call.clone(
+        call.getType(),
+        List.of(
+            call(type, WideTime.APART, wide(end), wide(start)),
+            call(start.getType(), WideTime.CUT, wide(start))));
   }
 
   private static boolean isFineUnit(RexNode node) {
@@ -192,9 +316,13 @@ final class WideExpressions extends RexShuttle {
     if (!isFine(time) && !(converts && from.getPrecision() > 0)) {
       return call;
     }
+    if (!WideTime.isTimestamp(from)) {
+      // The name of a type leaves out whether it and its elements may be NULL.
+      return to.toString().equals(from.toString()) ? narrow(call, wide(time)) : call;
+    }
     if (WideTime.isTimestamp(to)) {
       RexNode wide = converts ? moved(call) : wide(time);
-      if (to.getPrecision() < from.getPrecision()) {
+      if (to.getPrecision() < from.getPrecision() || wide instanceof RexDynamicParam) {
         wide = call(wideType(call), WideTime.TRUNCATE, wide, digits(to));
       }
       return to.getPrecision() > WideTime.MILLIS_DIGITS

@@ -7,11 +7,17 @@ import java.lang.reflect.Method;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
 import java.time.Instant;
+import java.time.LocalDateTime;
+import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.time.temporal.ChronoField;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -43,7 +49,7 @@ final class WideTime {
 
   /** A time up to its milliseconds, further digits that are not all zeros, and perhaps a zone. */
   static final Pattern FINE_TEXT =
-      Pattern.compile("\\s*(.*:\\d\\d\\.\\d{3})(?=0*[1-9])(\\d{1,6})((?: .*)?)");
+      Pattern.compile("\\s*(.*:\\d\\d\\.\\d{3})(?=0*[1-9])(\\d{1,6})\\d*((?: .*)?)");
 
   /** From a timestamp to the wide form. */
   static final SqlOperator WIDEN = operator("widen");
@@ -53,6 +59,24 @@ final class WideTime {
 
   /** From the wide form to a timestamp, without the finer digits. */
   static final SqlOperator CUT = operator("cut");
+
+  /** As the three above, for the times in an array or a map of a given {@link #shape}. */
+  static final SqlOperator WIDEN_ALL = operator("widenAll");
+
+  static final SqlOperator NARROW_ALL = operator("narrowAll");
+  static final SqlOperator CUT_ALL = operator("cutAll");
+
+  /** From the wide form to the first timestamp that is not earlier. */
+  static final SqlOperator RAISE = operator("raise");
+
+  /** A timestamp that is as many whole milliseconds from the cut second wide time as the first. */
+  static final SqlOperator APART = operator("apart");
+
+  /** The instant of a wall-clock time in a zone. */
+  static final SqlOperator TO_INSTANT = operator("toInstant");
+
+  /** The wall-clock time of an instant in a zone. */
+  static final SqlOperator TO_WALL = operator("toWall");
 
   /** The wide form of a timestamp plus the fraction of a second that a wide time has. */
   static final SqlOperator REFINE = operator("refine");
@@ -101,15 +125,68 @@ final class WideTime {
     return isTimestamp(type) && type.getPrecision() > MILLIS_DIGITS;
   }
 
+  /** Whether a type is a timestamp, or has one at some depth. */
+  static boolean hasTimes(RelDataType type) {
+    return shape(type).contains("t");
+  }
+
+  /** A letter for the key of each map and one for the innermost value, t for a timestamp. */
+  static String shape(RelDataType type) {
+    return switch (type.getSqlTypeName()) {
+      case ARRAY -> shape(type.getComponentType());
+      case MAP -> (isTimestamp(type.getKeyType()) ? "t" : "-") + shape(type.getValueType());
+      default -> isTimestamp(type) ? "t" : "-";
+    };
+  }
+
+  /** Whether a rewritten field is in the wide form. */
+  static boolean isWide(RelDataType written, RelDataType rewritten) {
+    return hasTimes(written) && !hasTimes(rewritten);
+  }
+
   static boolean isTimestamp(RelDataType type) {
     return type.getSqlTypeName() == SqlTypeName.TIMESTAMP
         || type.getSqlTypeName() == SqlTypeName.TIMESTAMP_WITH_LOCAL_TIME_ZONE;
   }
 
-  /** The type of the wide form of a timestamp. */
-  static RelDataType typeFor(RelDataType timestamp, RelDataTypeFactory types) {
-    return types.createTypeWithNullability(
-        types.createSqlType(SqlTypeName.DECIMAL, PRECISION, SCALE), timestamp.isNullable());
+  /** A type with the wide form in the place of each timestamp. */
+  static RelDataType typeFor(RelDataType type, RelDataTypeFactory types) {
+    if (!hasTimes(type)) {
+      return type;
+    }
+    RelDataType wide =
+        switch (type.getSqlTypeName()) {
+          case ARRAY -> types.createArrayType(typeFor(type.getComponentType(), types), -1);
+          case MAP ->
+              types.createMapType(
+                  typeFor(type.getKeyType(), types), typeFor(type.getValueType(), types));
+          default -> types.createSqlType(SqlTypeName.DECIMAL, PRECISION, SCALE);
+        };
+    return types.createTypeWithNullability(wide, type.isNullable());
+  }
+
+  /** A value of some {@link #shape} with each of its times changed. */
+  private static Object changed(Object value, String shape, UnaryOperator<Object> change) {
+    if (value == null || !shape.contains("t")) {
+      return value;
+    } else if (value instanceof List<?> list) {
+      return list.stream().map(one -> changed(one, shape, change)).toList();
+    } else if (value instanceof Map<?, ?> map) {
+      Map<Object, Object> changed = new LinkedHashMap<>();
+      map.forEach(
+          (key, entry) ->
+              changed.put(
+                  changed(key, shape.substring(0, 1), change),
+                  changed(entry, shape.substring(1), change)));
+      if (changed.size() < map.size()) {
+        throw EngineException.of(
+            ErrorCode.VALUE_IS_OUT_OF_RANGE_OF_DATA_TYPE,
+            "two keys of a map are in one millisecond, and the difference is finer than the"
+                + " milliseconds of a result; set the schema's fineTimes to text");
+      }
+      return changed;
+    }
+    return change.apply(value);
   }
 
   /** The first operand of a call of an operator. */
@@ -168,6 +245,39 @@ final class WideTime {
 
     public static long cut(BigDecimal wide) {
       return wide.setScale(0, RoundingMode.FLOOR).longValueExact();
+    }
+
+    public static Object widenAll(Object value, String shape) {
+      return changed(value, shape, time -> widen((Long) time));
+    }
+
+    public static Object narrowAll(Object value, String shape) {
+      return changed(value, shape, time -> narrow((BigDecimal) time));
+    }
+
+    public static Object cutAll(Object value, String shape) {
+      return changed(value, shape, time -> cut((BigDecimal) time));
+    }
+
+    public static long raise(BigDecimal wide) {
+      return wide.setScale(0, RoundingMode.CEILING).longValueExact();
+    }
+
+    public static long apart(BigDecimal wide, BigDecimal other) {
+      return cut(other) + wide.subtract(other).longValue();
+    }
+
+    public static long toInstant(long wall, String zone) {
+      return LocalDateTime.ofInstant(Instant.ofEpochMilli(wall), ZoneOffset.UTC)
+          .atZone(ZoneId.of(zone))
+          .toInstant()
+          .toEpochMilli();
+    }
+
+    public static long toWall(long instant, String zone) {
+      return LocalDateTime.ofInstant(Instant.ofEpochMilli(instant), ZoneId.of(zone))
+          .toInstant(ZoneOffset.UTC)
+          .toEpochMilli();
     }
 
     public static BigDecimal refine(long millis, BigDecimal wide) {

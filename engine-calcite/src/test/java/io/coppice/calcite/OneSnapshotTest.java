@@ -182,7 +182,7 @@ class OneSnapshotTest {
   @ValueSource(
       strings = {
         "SELECT sum(1 / v) FROM a",
-        "SELECT 1 / v FROM a ORDER BY 1",
+        "SELECT k FROM a WHERE 1 / v > 0",
         "SELECT count(*) FROM a JOIN b ON a.k = 1 / b.v"
       })
   void anExpressionThatFailsLeavesNoScanOpen(String sql) throws IOException, SQLException {

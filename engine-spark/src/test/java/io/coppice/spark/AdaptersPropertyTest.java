@@ -12,6 +12,7 @@ import io.coppice.engine.scan.ScanCatalog;
 import io.coppice.engine.scan.ScanPlan;
 import io.coppice.engine.scan.TableScan;
 import io.coppice.fixtures.Sweep;
+import io.coppice.language.type.DataType;
 import io.coppice.parts.row.RowCursor;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -105,6 +106,7 @@ class AdaptersPropertyTest {
         }
         compareOperators(routes);
         copyByCalcite(engine, rows);
+        copyIntoOtherZones(engine);
         for (Route route : routes.values()) {
           route.close();
         }
@@ -335,26 +337,62 @@ class AdaptersPropertyTest {
           });
     }
 
-    /** Times inside containers keep their finer digits only as text. */
-    private void copyByCalcite(Engine engine, List<String> rows) throws SQLException {
+    private Route writingCalcite(Engine engine) throws SQLException {
       CoppiceSchema schema = CoppiceSchema.of(engine, "default");
-      schema = table.finalRows() ? schema.withFinalRows() : schema;
-      for (FineTimes form : List.of(FineTimes.EXACT, FineTimes.TEXT)) {
-        try (Route calcite = Route.OfCalcite.open(OUR_DRIVER, schema.withFineTimes(form), zone)) {
-          Callable<List<String>> copy =
+      return Route.OfCalcite.open(
+          OUR_DRIVER, table.finalRows() ? schema.withFinalRows() : schema, zone);
+    }
+
+    private void copyByCalcite(Engine engine, List<String> rows) throws SQLException {
+      try (Route calcite = writingCalcite(engine)) {
+        check(
+            "Calcite's copy",
+            "",
+            rows,
+            false,
+            () -> {
+              calcite.rows("INSERT INTO by_calcite SELECT * FROM t", List.of());
+              return stored(new Route.OfCoppice(engine, false), "by_calcite");
+            });
+      }
+    }
+
+    /** An instant stays the same in a column of another zone, and is equal to its copy. */
+    private void copyIntoOtherZones(Engine engine) throws IOException, SQLException {
+      for (String name : table.names()) {
+        DataType type = table.type(name).bare();
+        if (!name.startsWith("a") || !type.isInstant() || type.isWithoutZone()) {
+          continue;
+        }
+        String copy = "zones_of_" + name;
+        String time = "Nullable(DateTime64(" + type.scale();
+        Sql.run(
+            engine,
+            "CREATE TABLE %s (i Int32, u %s)), z %s, '%s'))) ENGINE = MergeTree ORDER BY i"
+                .formatted(copy, time, time, DrawnColumn.zone(random).getId()));
+        String other = random.nextBoolean() ? "u" : "z";
+        String sql =
+            "SELECT id, i FROM t JOIN %s ON %s"
+                .formatted(
+                    copy, random.nextBoolean() ? name + " = " + other : other + " = " + name);
+        List<String> expected =
+            sorted(
+                coppice,
+                "SELECT x.id, y.id FROM t x JOIN t y ON x.%1$s = y.%1$s".formatted(name),
+                List.of());
+        try (Route calcite = writingCalcite(engine)) {
+          check(
+              "Calcite's copy",
+              copy,
+              expected,
+              false,
               () -> {
-                calcite.rows("INSERT INTO by_calcite SELECT * FROM t", List.of());
-                return stored(new Route.OfCoppice(engine, false), "by_calcite");
-              };
-          if (check(
-                  "Calcite's copy",
-                  form.name(),
-                  rows,
-                  form == FineTimes.EXACT && hasNestedFineTimes(),
-                  copy)
-              .isPresent()) {
-            return;
-          }
+                calcite.rows(
+                    "INSERT INTO %s SELECT id, %s, %s FROM t".formatted(copy, name, name),
+                    List.of());
+                return sorted(coppice, sql, List.of());
+              });
+          check("our driver", sql, expected, false, () -> sorted(calcite, sql, List.of()));
         }
       }
     }
