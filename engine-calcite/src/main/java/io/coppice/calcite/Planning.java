@@ -1,7 +1,6 @@
 package io.coppice.calcite;
 
 import java.util.List;
-import org.apache.calcite.adapter.enumerable.EnumerableRules;
 import org.apache.calcite.plan.RelOptLattice;
 import org.apache.calcite.plan.RelOptMaterialization;
 import org.apache.calcite.plan.RelOptPlanner;
@@ -13,16 +12,15 @@ import org.apache.calcite.plan.hep.HepProgram;
 import org.apache.calcite.rel.RelHomogeneousShuttle;
 import org.apache.calcite.rel.RelNode;
 import org.apache.calcite.rel.core.Join;
+import org.apache.calcite.rel.core.RelFactories;
 import org.apache.calcite.rel.logical.LogicalFilter;
 import org.apache.calcite.rel.metadata.DefaultRelMetadataProvider;
 import org.apache.calcite.rel.metadata.RelMetadataProvider;
 import org.apache.calcite.rel.rules.CoreRules;
 import org.apache.calcite.rel.rules.JoinPushThroughJoinRule;
-import org.apache.calcite.rel.type.RelDataType;
 import org.apache.calcite.rex.RexBuilder;
 import org.apache.calcite.rex.RexNode;
 import org.apache.calcite.rex.RexUtil;
-import org.apache.calcite.sql.type.SqlTypeUtil;
 import org.apache.calcite.tools.Program;
 import org.apache.calcite.tools.Programs;
 
@@ -54,7 +52,8 @@ final class Planning {
           Programs.subQuery(METADATA),
           Programs.decorrelate(),
           Programs.measure(METADATA),
-          (planner, plan, traits, materializations, lattices) -> ZonelessComparisons.of(plan),
+          (planner, plan, traits, materializations, lattices) ->
+              plan.accept(new MixedTimes(plan.getCluster())),
           Planning::factorDisjunctions,
           rewrite(FILTERS_DOWN),
           Programs.of(
@@ -110,17 +109,12 @@ final class Planning {
         });
   }
 
-  /** The code that Calcite generates for a merge join by a BOOLEAN does not compile. */
-  private static boolean joinsByBoolean(RelNode plan) {
-    if (plan instanceof Join join) {
-      List<RelDataType> left = RelOptUtil.getFieldTypeList(join.getLeft().getRowType());
-      if (join.analyzeCondition().leftKeys.stream()
-          .map(left::get)
-          .anyMatch(SqlTypeUtil::isBoolean)) {
-        return true;
-      }
-    }
-    return plan.getInputs().stream().anyMatch(Planning::joinsByBoolean);
+  /** Computes the keys of a rewritten join below it, or else Calcite would use a nested loop. */
+  static RelNode withPlainKeys(Join written, Join rewritten) {
+    return written.getCondition().equals(rewritten.getCondition())
+        ? rewritten
+        : RelOptUtil.pushDownJoinConditions(
+            rewritten, RelFactories.LOGICAL_BUILDER.create(rewritten.getCluster(), null));
   }
 
   private static RelNode chooseOperators(
@@ -134,9 +128,6 @@ final class Planning {
       return new EnumerableScan(scan);
     }
     JOIN_SEARCH.forEach(planner::removeRule);
-    if (joinsByBoolean(plan)) {
-      planner.removeRule(EnumerableRules.ENUMERABLE_MERGE_JOIN_RULE);
-    }
     return Programs.standard(METADATA, false)
         .run(planner, plan, traits, materializations, lattices);
   }
