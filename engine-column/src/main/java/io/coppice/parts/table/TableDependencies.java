@@ -176,12 +176,13 @@ public final class TableDependencies {
 
   /**
    * The columns after whose change a part carries out a TTL rule again. A part's times leave out
-   * the values that have expired, so they cannot show that such a value was set again.
+   * the values that have expired, so they cannot show that such a value was set again, or that its
+   * default has changed.
    */
   public Set<String> ttlTriggers(TableDefinition.TtlRule rule) {
     Set<String> names = ttlInputs(rule);
     if (rule.kind() == TableDefinition.TtlKind.COLUMN) {
-      names.add(rule.column());
+      names.addAll(closure(Set.of(rule.column()), any -> true));
     }
     return names;
   }

@@ -63,6 +63,49 @@ class FixedFaultsTest {
         """);
   }
 
+  /** The ALTER was refused, because it left no TTL. */
+  @Test
+  void aTtlIsMaterializedBeforeALaterCommandRemovesIt() {
+    Search.requirePasses(
+        """
+        replicated tables on 3 machines, seed 8201510
+        a> CREATE TABLE t (k Int32, v Int32, s Int32, a Int32, b Int64 TTL toDateTime(d + 1800000000), d Int32) ENGINE = ReplicatedMergeTree('/t', '{replica}') PARTITION BY k % 2 ORDER BY k SETTINGS index_granularity = 1
+        a> @finish all work
+        c> ALTER TABLE t (MATERIALIZE TTL), (MODIFY COLUMN b REMOVE TTL)
+        """);
+  }
+
+  @Test
+  void aFetchedPartKeepsAColumnThatTheTableGetsBeforeItIsAttached() {
+    Search.requirePasses(
+        """
+        replicated tables on 2 machines, seed 8201159
+        a> CREATE TABLE t (k Int32, v Int32, s Int32, a Int32, b Int64, e Int64 ALIAS a + 2) ENGINE = ReplicatedReplacingMergeTree('/t', '{replica}', v) PARTITION BY k % 2 ORDER BY k SETTINGS index_granularity = 100
+        a> CREATE TABLE u (k Int32, v Int32, s Int32, a Int32, b Int64, e Int64 ALIAS a + 2) ENGINE = ReplicatedReplacingMergeTree('/u', '{replica}', v) PARTITION BY k % 2 ORDER BY k SETTINGS index_granularity = 100
+        a> ALTER TABLE u ADD COLUMN n Int32 MATERIALIZED a + 1
+        a> INSERT INTO u (k, v, s, a, b) VALUES (11, 9, 1, 7, 5)
+        a> @finish all work
+        a> ALTER TABLE t FETCH PARTITION 1 FROM '/u'
+        b> ALTER TABLE t ADD COLUMN n Int64 DEFAULT e + 4
+        a> ALTER TABLE t ATTACH PARTITION ALL
+        """);
+  }
+
+  /** The value depended on whether the TTL had run before the UPDATE. */
+  @Test
+  void anExpiredValueFollowsTheInputsOfItsDefault() {
+    Search.requirePasses(
+        """
+        replicated tables on 2 machines, seed 8201783
+        a> CREATE TABLE t (k Int32, v Int32, s Int32, a Int32, b Int64 TTL toDateTime(d + 1800000000), d Int32, e Int64 DEFAULT a + 2) ENGINE = ReplicatedMergeTree('/t', '{replica}') PARTITION BY k % 2 ORDER BY k TTL toDateTime(d + 1800020000) SETTINGS index_granularity = 100
+        b> ALTER TABLE t MODIFY COLUMN b DEFAULT e + 2
+        a> INSERT INTO t (k, v, s, a, d) VALUES (2, 16, 4, 7, -177), (0, 19, 2, 3, 353)
+        b> ALTER TABLE t UPDATE e = 0 WHERE k = 2 AND v != -7
+        a> @finish all work
+        a> OPTIMIZE TABLE t FINAL
+        """);
+  }
+
   /** The retry could not give its staged parts the name that an older directory had. */
   @Test
   void aRestoreResumesBesideADirectoryThatAPowerCutBroughtBack() {

@@ -127,7 +127,8 @@ final class ModelTable {
                     if (!which.test(row)) {
                       return List.of(Row.GONE);
                     }
-                    Row copy = placed.apply(adopted(row, source.schema));
+                    boolean detached = placed.apply(row).place().startsWith(PartActions.DETACHED);
+                    Row copy = placed.apply(adopted(row, source.schema, detached));
                     return optional.test(row) ? List.of(copy, Row.GONE) : List.of(copy);
                   });
           keys.put(key, keys.getOrDefault(key, KeyRows.NONE).plus(copies));
@@ -140,11 +141,18 @@ final class ModelTable {
         .forEach(serial -> additions.merge(serial, source.additions.get(serial), Integer::sum));
   }
 
-  /** Stores the defaults that would change in this table, and leaves out the columns it lacks. */
-  private Row adopted(Row row, Schema former) {
+  /**
+   * Stores the defaults that would change in this table, and leaves out the columns it lacks.
+   *
+   * @param detached whether the row keeps those columns until it is attached
+   */
+  private Row adopted(Row row, Schema former, boolean detached) {
     Row adopted = row;
     for (Schema.Field field : former.fields().values()) {
       Schema.Field own = schema.fields().get(field.name());
+      if (own == null && detached) {
+        continue;
+      }
       if (own == null || own.kind() == Kind.ALIAS || field.kind() == Kind.ALIAS) {
         adopted = adopted.without(field.name());
       } else if (former.fields().values().stream()

@@ -176,6 +176,12 @@ record Schema(SortedMap<String, Field> fields, Fold fold, Optional<Ttl> ttl) {
     return values;
   }
 
+  Row withoutOtherColumns(Row row) {
+    SortedMap<String, Long> cells = new TreeMap<>(row.cells());
+    cells.keySet().retainAll(fields.keySet());
+    return new Row(cells, row.place(), row.snapshots());
+  }
+
   /** The row that an INSERT of some values stores. */
   Row inserted(Map<String, Long> given) {
     SortedMap<String, Long> cells = new TreeMap<>();

@@ -78,13 +78,32 @@ record AlterOrder(
     if (Replication.of(create) && RowRules.renamesCleared(List.of(command), ofDefinition(index))) {
       return true;
     }
-    return (!ofRows(index).isEmpty()
+    return replacesMaterializedTtl(index)
+        || (!ofRows(index).isEmpty()
             && RowRules.overtakes(
                 table.definition(create),
                 () -> table.definition(after(commands.size())),
                 command,
                 ofRows(index)))
         || (PendingDefaults.isSetBy(command) && overtakesByDefault(index));
+  }
+
+  /** One statement would materialize the TTL that it leaves. */
+  private boolean replacesMaterializedTtl(int index) {
+    List<Command> others = new ArrayList<>(commands.subList(0, index + 1));
+    if (commands.get(index) instanceof Alter.MaterializeTtl
+        || !others.removeIf(Alter.MaterializeTtl.class::isInstance)) {
+      return false;
+    }
+    AlterOrder without = new AlterOrder(table, create, others, settings);
+    return without
+        .definitionBefore(others.size() - 1)
+        .flatMap(
+            before ->
+                without
+                    .definitionBefore(others.size())
+                    .filter(after -> !after.ttl().equals(before.ttl())))
+        .isPresent();
   }
 
   private boolean overtakesByDefault(int index) {
