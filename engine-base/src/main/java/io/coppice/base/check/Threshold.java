@@ -44,6 +44,9 @@ public enum Threshold {
   /** A list of this size is sorted, and searched for each range of a key. */
   KEY_SORTED_MEMBERS(8, 1, 4),
 
+  /** The most keys of a primary index that one step of a search compares. */
+  KEY_SEARCHED_ROWS(256, 2, 8),
+
   /** The most constants of a set, times the size of the conditions, that are tried one by one. */
   FILTER_TRIALS(2000, 0, 4),
 
@@ -92,6 +95,9 @@ public enum Threshold {
 
   /** So many rows are read without analysing a condition that no index knows. */
   SCAN_UNANALYSED_ROWS(1 << 17, 0, 512),
+
+  /** A scan uses the bounds of granules where the indexes leave so many of a part. */
+  SCAN_BOUNDED_GRANULES(4, 1, 2),
 
   /** The rows of more parts are sorted, because a merge opens them all at once. */
   SCAN_MERGED_PARTS(128, 1, 3),

@@ -180,6 +180,12 @@ public final class QueryKeys {
           "use_query_condition_cache",
           true,
           "A scan skips the granules in which its condition has found no row before.");
+  public static final SettingKey<Boolean> COPPICE_USE_GRANULE_BOUNDS =
+      KEYS.flag(
+              "coppice_use_granule_bounds",
+              true,
+              "A query skips granules by the least and greatest numbers and times that earlier queries have read in them.")
+          .with(SettingKey.Trait.OWN);
   public static final SettingKey<Boolean> COPPICE_USE_PLAN_CACHE =
       KEYS.flag("coppice_use_plan_cache", true, "A repeated SELECT reuses its plan.")
           .with(SettingKey.Trait.OWN);

@@ -7,8 +7,8 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * What readers have derived from parts, up to a number of bytes: the rows of patches, and the
- * filters of unique keys.
+ * What readers have derived from parts, up to a number of bytes: the rows of patches, the filters
+ * of unique keys, and the bounds of granules.
  *
  * <p>A hit takes no lock, and only marks its entry as used. The entries wait in a queue. To make
  * room, the first one is dropped unless it is marked; then it loses the mark and goes to the end.

@@ -44,7 +44,8 @@ record DeferredColumn(
     }
     FrameSource.Counters counters = new FrameSource.Counters();
     try (Decompressor decompressor = new Decompressor(allocator);
-        GranuleColumns.Kept kept = new GranuleColumns.Kept(null, marks, counters);
+        GranuleColumns.Kept kept =
+            new GranuleColumns.Kept(null, BoundsPruning.NONE, marks, counters);
         BatchMemory memory = new BatchMemory(allocator);
         PartCursor cursor =
             new PartCursor(

@@ -1,8 +1,10 @@
 package io.coppice.parts.scan;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.check.Internal;
 import io.coppice.expression.vector.DefaultValues;
 import io.coppice.expression.vector.ResultVectors;
+import io.coppice.expression.vector.Selection;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
@@ -17,6 +19,8 @@ import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.rowformat.columnar.ColumnarFile;
 import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -24,17 +28,11 @@ import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
 
 /**
- * Tells from the statistics of a row group whether any of its rows may pass a condition. It asks
- * the {@link KeyCondition} of minmax indexes. Immutable.
+ * Tells from the extremes of a row group or a granule whether any of its rows may pass a condition.
+ * It asks the {@link KeyCondition} of minmax indexes. Immutable.
  */
 @Internal
 public final class ExtremesFilter {
-  /** The rows of the vectors that are asked about. */
-  private static final int MIN = 0;
-
-  private static final int MAX = 1;
-  private static final int NULL = 2;
-
   /** So many columns are asked about their NULLs and their other values apart. */
   private static final int MAX_DIVIDED_COLUMNS = 4;
 
@@ -63,10 +61,16 @@ public final class ExtremesFilter {
       Map<String, DataType> types,
       java.util.function.Predicate<String> stored,
       Surroundings surroundings) {
-    Optional<Expression> inUtc = new UtcConditions(table, types, surroundings).implied(filter);
+    return new UtcConditions(table, types, surroundings)
+        .implied(filter)
+        .flatMap(implied -> inUtc(implied, types, stored));
+  }
+
+  /** The same for a condition that means the same in UTC. */
+  static Optional<ExtremesFilter> inUtc(
+      Expression filter, Map<String, DataType> types, java.util.function.Predicate<String> stored) {
     List<String> named =
-        inUtc.stream()
-            .flatMap(one -> FilterCompiler.names(one).stream())
+        FilterCompiler.names(filter).stream()
             .filter(name -> types.containsKey(name) && stored.test(name))
             .toList();
     List<String> columns =
@@ -81,14 +85,13 @@ public final class ExtremesFilter {
             KeySpace.Ends.EXTREMES);
     PredicateBinder binder = new PredicateBinder(ExpressionCompiler.of(types).forKeys());
     KeyCondition condition =
-        new KeyCondition(
-            FilterSimplifier.simplify(binder.bind(inUtc.get()), binder), space, binder);
+        new KeyCondition(FilterSimplifier.simplify(binder.bind(filter), binder), space, binder);
     return condition.unknown()
         ? Optional.empty()
         : Optional.of(new ExtremesFilter(named, columns, space, condition));
   }
 
-  private static boolean isOrdered(DataType type) {
+  static boolean isOrdered(DataType type) {
     return type.isInteger()
         || type.isFloat()
         || type.isDecimal()
@@ -115,51 +118,105 @@ public final class ExtremesFilter {
    */
   public boolean mayPass(
       List<Optional<ColumnarFile.Statistics>> statistics, BufferAllocator allocator) {
+    Map<String, BlockExtremes> known = new HashMap<>();
+    for (int i = 0; i < columns.size(); i++) {
+      if (statistics.get(i).isPresent()) {
+        ColumnarFile.Statistics one = statistics.get(i).get();
+        int contents =
+            (one.extremes().isPresent() ? BlockExtremes.VALUES : 0)
+                | (one.mayHaveNull() ? BlockExtremes.NULLS : 0);
+        Values ends = one.extremes().orElse(DefaultValues.of(space.types().get(i)).full(2));
+        known.put(columns.get(i), new BlockExtremes(ends, new byte[] {(byte) contents}));
+      }
+    }
+    return mayPass(known, 1, allocator).get(0);
+  }
+
+  /** The blocks in which a row may pass. */
+  BitSet mayPass(Map<String, BlockExtremes> known, int blockCount, BufferAllocator allocator) {
     List<FieldVector> vectors = new ArrayList<>();
     try {
-      KeyBox box = new KeyBox(columns.size());
-      List<Integer> divided = new ArrayList<>();
+      List<BlockExtremes> extremes = new ArrayList<>();
+      int nullRow = 2 * blockCount;
       for (int i = 0; i < columns.size(); i++) {
         DataType type = space.types().get(i);
-        Optional<Values> extremes = statistics.get(i).flatMap(ColumnarFile.Statistics::extremes);
+        BlockExtremes one = known.get(columns.get(i));
+        extremes.add(one);
+        int[] rows = Selection.fillWithAll(Heap.ints(nullRow + 1), nullRow);
         Values ends =
-            extremes.isPresent()
-                ? extremes.get().pick(new int[] {MIN, MAX, MAX}, 3)
-                : DefaultValues.of(type).full(3);
-        FieldVector vector = ArrowMapping.field(columns.get(i), type).createVector(allocator);
-        vectors.add(vector);
-        boolean[] nulls = type.nullable() ? new boolean[] {false, false, true} : null;
-        ResultVectors.write(ends.withNulls(nulls), type, vector, 3);
-        if (statistics.get(i).isEmpty()
-            || space.operators().get(i).compare(vector, MIN, vector, MAX) > 0) {
-          continue;
+            one == null
+                ? DefaultValues.of(type).full(rows.length)
+                : one.ends().pick(rows, rows.length);
+        boolean[] nulls = type.nullable() ? new boolean[rows.length] : null;
+        if (nulls != null) {
+          nulls[nullRow] = true;
         }
-        boolean hasNull = statistics.get(i).get().mayHaveNull();
-        if (hasNull && !type.nullable()) {
-          continue; // a NULL is read as the default, which may lie anywhere
-        }
-        box.set(i, extremes.isPresent() ? MIN : NULL, true, hasNull ? NULL : MAX, true);
-        if (hasNull && extremes.isPresent() && divided.size() < MAX_DIVIDED_COLUMNS) {
-          divided.add(i);
-        }
+        vectors.add(ArrowMapping.field(columns.get(i), type).createVector(allocator));
+        ResultVectors.write(ends.withNulls(nulls), type, vectors.get(i), rows.length);
       }
-      return mayPass(condition.over(vectors, 3), box, divided);
+      Blocks blocks = new Blocks(extremes, vectors, nullRow);
+      BitSet passing = new BitSet(blockCount);
+      for (int block = 0; block < blockCount; block++) {
+        passing.set(block, blocks.mayPass(block));
+      }
+      return passing;
     } finally {
       Vectors.close(vectors);
     }
   }
 
-  /** A range that ends at NULL has no upper bound, so the NULLs are asked about alone. */
-  private static boolean mayPass(KeyCondition.Bound bound, KeyBox box, List<Integer> divided) {
-    for (int nulls = 0; nulls < 1 << divided.size(); nulls++) {
-      for (int i = 0; i < divided.size(); i++) {
-        boolean isNull = (nulls >> i & 1) == 1;
-        box.set(divided.get(i), isNull ? NULL : MIN, true, isNull ? NULL : MAX, true);
-      }
-      if (bound.ask(box).mayBeTrue()) {
-        return true;
-      }
+  /** Asks about one block after another. The vectors have the ends of all blocks, and a NULL. */
+  private final class Blocks {
+    private final List<BlockExtremes> extremes;
+    private final List<FieldVector> vectors;
+    private final int nullRow;
+    private final KeyCondition.Bound bound;
+    private final KeyBox box = new KeyBox(columns.size());
+    private final int[] divided = new int[MAX_DIVIDED_COLUMNS];
+
+    Blocks(List<BlockExtremes> extremes, List<FieldVector> vectors, int nullRow) {
+      this.extremes = extremes;
+      this.vectors = vectors;
+      this.nullRow = nullRow;
+      this.bound = condition.over(vectors, nullRow + 1);
     }
-    return false;
+
+    /** A range that ends at NULL has no upper bound, so the NULLs are asked about alone. */
+    boolean mayPass(int block) {
+      int min = 2 * block;
+      int max = min + 1;
+      int dividedCount = 0;
+      box.unbound(0);
+      for (int i = 0; i < columns.size(); i++) {
+        if (isKnown(i, block)) {
+          boolean hasValues = extremes.get(i).has(block, BlockExtremes.VALUES);
+          boolean hasNull = extremes.get(i).has(block, BlockExtremes.NULLS);
+          box.set(i, hasValues ? min : nullRow, true, hasNull ? nullRow : max, true);
+          if (hasNull && hasValues && dividedCount < divided.length) {
+            divided[dividedCount++] = i;
+          }
+        }
+      }
+      for (int nulls = 0; nulls < 1 << dividedCount; nulls++) {
+        for (int i = 0; i < dividedCount; i++) {
+          boolean isNull = (nulls >> i & 1) == 1;
+          box.set(divided[i], isNull ? nullRow : min, true, isNull ? nullRow : max, true);
+        }
+        if (bound.ask(box).mayBeTrue()) {
+          return true;
+        }
+      }
+      return false;
+    }
+
+    /** A NULL of a column that is not Nullable is read as the default, which may lie anywhere. */
+    private boolean isKnown(int column, int block) {
+      BlockExtremes one = extremes.get(column);
+      FieldVector ends = vectors.get(column);
+      return one != null
+          && one.contents()[block] != 0
+          && (space.types().get(column).nullable() || !one.has(block, BlockExtremes.NULLS))
+          && space.operators().get(column).compare(ends, 2 * block, ends, 2 * block + 1) <= 0;
+    }
   }
 }

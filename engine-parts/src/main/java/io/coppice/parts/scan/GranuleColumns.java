@@ -29,6 +29,7 @@ import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
 import org.apache.arrow.memory.BufferAllocator;
@@ -45,6 +46,7 @@ final class GranuleColumns {
     /** Null if the scan does not use one. */
     private final CachedColumn.Access cache;
 
+    private final BoundsPruning pruning;
     private final MarkCache marks;
     private final FrameSource.Counters counters;
     private final Map<String, FieldVector> vectors = new HashMap<>();
@@ -55,14 +57,20 @@ final class GranuleColumns {
 
     private final DictionaryResults results = new DictionaryResults();
 
-    /** These four are of the part that is being read. A column that is not cached has null. */
+    /** These five are of the part that is being read. A column that is not cached has null. */
     private final Map<String, ColumnDecoder> decoders = new HashMap<>();
 
     private final Map<String, CachedColumn> cached = new HashMap<>();
+    private final Map<String, Optional<GranuleBounds>> bounds = new HashMap<>();
     private final Map<String, Long> storedBytes = new HashMap<>();
     private final Map<String, Values> constants = new HashMap<>();
 
-    Kept(CachedColumn.Access cache, MarkCache marks, FrameSource.Counters counters) {
+    Kept(
+        CachedColumn.Access cache,
+        BoundsPruning pruning,
+        MarkCache marks,
+        FrameSource.Counters counters) {
+      this.pruning = pruning;
       this.cache = cache;
       this.marks = marks;
       this.counters = counters;
@@ -77,6 +85,7 @@ final class GranuleColumns {
       decoders.values().forEach(ColumnDecoder::close);
       decoders.clear();
       cached.clear();
+      bounds.clear();
       storedBytes.clear();
       constants.clear();
     }
@@ -206,8 +215,13 @@ final class GranuleColumns {
     if (isComputed(plan)) {
       return compute(plan);
     }
-    BatchColumn column = cached(plan);
-    return column != null ? column : fromFiles(plan, task);
+    BatchColumn found = cached(plan);
+    BatchColumn column = found != null ? found : fromFiles(plan, task);
+    kept.bounds
+        .computeIfAbsent(
+            plan.name(), name -> Optional.ofNullable(kept.pruning.find(part.part(), name)))
+        .ifPresent(bounds -> bounds.note(task, () -> column.values(plan.type())));
+    return column;
   }
 
   /** A segment that is read again with the same patches enters the cache as they have made it. */

@@ -194,6 +194,7 @@ final class GranuleReader implements AutoCloseable {
       MarkCache marks,
       FrameCache frames,
       CachedColumn.Access columns,
+      BoundsPruning bounds,
       Optional<ScanPrefetch> prefetch,
       Optional<Scan.Observer> observer,
       BufferAllocator allocator) {
@@ -208,7 +209,7 @@ final class GranuleReader implements AutoCloseable {
     this.cancellation = prefetch.map(ahead -> ahead.statement().child());
     this.allocator = allocator;
     this.decompressor = new Decompressor(allocator);
-    this.kept = new GranuleColumns.Kept(columns, marks, counters);
+    this.kept = new GranuleColumns.Kept(columns, bounds, marks, counters);
     this.memory = new BatchMemory(allocator);
   }
 

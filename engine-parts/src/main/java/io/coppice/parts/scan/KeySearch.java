@@ -25,9 +25,9 @@ final class KeySearch {
     this.box = new KeyBox(space.size());
   }
 
-  List<GranuleRange> among(int granules) {
+  List<GranuleRange> among(int from, int to) {
     List<GranuleRange> found = new ArrayList<>();
-    search(0, granules, found);
+    search(from, to, found);
     return found;
   }
 

@@ -5,9 +5,13 @@ import io.coppice.language.type.DataType;
 import io.coppice.parts.column.TypeOperators;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.predicate.FilterCompiler;
+import io.coppice.parts.table.ArrowMapping;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.apache.arrow.memory.BufferAllocator;
+import org.apache.arrow.vector.FieldVector;
 
 /**
  * Expressions whose values a part tells in rows: a primary index, the bounds of minmax files or
@@ -70,6 +74,15 @@ record KeySpace(
   /** The expression that a {@link #name} stands for. */
   static int index(String name) {
     return Integer.parseInt(name.substring(PREFIX.length()));
+  }
+
+  /** An empty vector for each expression. The caller closes them. */
+  List<FieldVector> newVectors(BufferAllocator allocator) {
+    List<FieldVector> vectors = new ArrayList<>();
+    for (int i = 0; i < size(); i++) {
+      vectors.add(ArrowMapping.field(name(i), types.get(i)).createVector(allocator));
+    }
+    return vectors;
   }
 
   /** A compiler of expressions over the names of this space alone. */

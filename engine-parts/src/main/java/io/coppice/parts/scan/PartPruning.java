@@ -27,7 +27,6 @@ import io.coppice.parts.predicate.FilterSimplifier;
 import io.coppice.parts.predicate.Predicate;
 import io.coppice.parts.predicate.PredicateBinder;
 import io.coppice.parts.skip.SkipIndex;
-import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableDependencies;
 import java.io.IOException;
@@ -433,17 +432,7 @@ final class PartPruning implements Pruning {
         || !reading.part.files().containsKey(primaryFile(reading.part))) {
       return List.of();
     }
-    BitSet failing = new BitSet();
-    byPrimaryKey(opposite.get(), reading).forEach(range -> failing.set(range.from(), range.to()));
-    List<GranuleRange> certain = new ArrayList<>();
-    for (GranuleRange range : ranges) {
-      for (int granule = range.from(); granule < range.to(); granule++) {
-        if (!failing.get(granule)) {
-          GranuleRange.append(certain, granule, granule + 1);
-        }
-      }
-    }
-    return certain;
+    return GranuleRange.without(ranges, reading.primary().search(opposite.get(), ranges));
   }
 
   @Override
@@ -519,7 +508,7 @@ final class PartPruning implements Pruning {
     final Decompressor decompressor = new Decompressor(allocator);
     private Optional<Keys> partition = Optional.empty();
     private Optional<Keys> minMax = Optional.empty();
-    private Optional<Keys> primary = Optional.empty();
+    private Optional<PrimaryKeys> primary = Optional.empty();
     private final Map<String, Optional<SkipIndexFile>> indexes = new LinkedHashMap<>();
 
     Reading(LoadedPart part) {
@@ -540,9 +529,13 @@ final class PartPruning implements Pruning {
       return minMax.get();
     }
 
-    Keys primary() throws IOException {
+    PrimaryKeys primary() throws IOException {
       if (primary.isEmpty()) {
-        primary = Optional.of(readPrimary(part, decompressor));
+        String file = primaryFile(part);
+        byte[] content = cache.primaryIndex(part, file, decompressor);
+        primary =
+            Optional.of(
+                new PrimaryKeys(part, primarySpace, file, content, cache.derived(), allocator));
       }
       return primary.get();
     }
@@ -561,9 +554,10 @@ final class PartPruning implements Pruning {
 
     @Override
     public void close() {
-      for (Optional<Keys> keys : List.of(partition, minMax, primary)) {
+      for (Optional<Keys> keys : List.of(partition, minMax)) {
         keys.ifPresent(k -> Vectors.close(k.values()));
       }
+      primary.ifPresent(PrimaryKeys::close);
       decompressor.close();
     }
   }
@@ -574,15 +568,6 @@ final class PartPruning implements Pruning {
    * @param known the expressions that there are values of
    */
   private record Keys(List<FieldVector> values, int rows, Set<Integer> known) {}
-
-  private List<FieldVector> vectors(KeySpace space) {
-    List<FieldVector> vectors = new ArrayList<>();
-    for (int i = 0; i < space.size(); i++) {
-      vectors.add(
-          ArrowMapping.field(KeySpace.name(i), space.types().get(i)).createVector(allocator));
-    }
-    return vectors;
-  }
 
   private boolean partitionMayMatch(Asked asked, Reading reading) throws IOException {
     return partitionMatches(asked, reading) && minMaxMayMatch(asked, reading);
@@ -615,7 +600,7 @@ final class PartPruning implements Pruning {
   }
 
   private Keys readPartition(LoadedPart part) throws IOException {
-    List<FieldVector> values = vectors(partitionSpace);
+    List<FieldVector> values = partitionSpace.newVectors(allocator);
     values.forEach(vector -> vector.setInitialCapacity(2));
     boolean done = false;
     try {
@@ -634,7 +619,7 @@ final class PartPruning implements Pruning {
   }
 
   private Keys readMinMax(LoadedPart part) throws IOException {
-    List<FieldVector> values = vectors(minMaxSpace);
+    List<FieldVector> values = minMaxSpace.newVectors(allocator);
     values.forEach(vector -> vector.setInitialCapacity(2));
     Set<Integer> known = new HashSet<>();
     boolean done = false;
@@ -666,65 +651,19 @@ final class PartPruning implements Pruning {
   }
 
   private List<GranuleRange> byPrimaryKey(Asked asked, Reading reading) throws IOException {
-    return byPrimaryKey(asked.primary, reading);
-  }
-
-  private List<GranuleRange> byPrimaryKey(KeyCondition condition, Reading reading)
-      throws IOException {
-    int granules = reading.part.granuleCount();
-    if (condition.unknown()
-        || primarySpace.size() == 0
-        || !reading.part.files().containsKey(primaryFile(reading.part))) {
-      return List.of(new GranuleRange(0, granules));
-    }
-    Keys keys = reading.primary();
-    KeyCondition.Bound bound = condition.over(keys.values(), keys.rows());
-    return new KeySearch(primarySpace, bound, keys.values(), keys.rows()).among(granules);
+    LoadedPart part = reading.part;
+    List<GranuleRange> all = List.of(new GranuleRange(0, part.granuleCount()));
+    return asked.primary.unknown()
+            || primarySpace.size() == 0
+            || !part.files().containsKey(primaryFile(part))
+        ? all
+        : reading.primary().search(asked.primary, all);
   }
 
   private static String primaryFile(LoadedPart part) {
     return part.files().containsKey(PrimaryIndexFile.COMPRESSED_NAME)
         ? PrimaryIndexFile.COMPRESSED_NAME
         : PrimaryIndexFile.NAME;
-  }
-
-  private Keys readPrimary(LoadedPart part, Decompressor decompressor) throws IOException {
-    int granules = part.granuleCount();
-    String file = primaryFile(part);
-    byte[] content = cache.primaryIndex(part, file, decompressor);
-    List<FieldVector> values = vectors(primarySpace);
-    boolean done = false;
-    try {
-      // With a final mark there is a key for the part's end.
-      ByteReader in = new ByteReader(content, file);
-      List<SingleValue> readers = new ArrayList<>();
-      for (int i = 0; i < values.size(); i++) {
-        readers.add(SingleValue.of(primarySpace.types().get(i), values.get(i)));
-      }
-      int row = readers.size() == 1 ? readers.get(0).copyRows(in, granules + 1) : 0;
-      for (; row <= granules && !in.atEnd(); row++) {
-        for (SingleValue reader : readers) {
-          reader.read(in, row);
-        }
-      }
-      if (row < granules || !in.atEnd()) {
-        throw EngineException.of(
-            io.coppice.base.error.ErrorCode.CORRUPTED_DATA,
-            "%s has %s keys, expected %d as there are granules",
-            file,
-            row < granules ? Integer.toString(row) : "more than " + row,
-            granules);
-      }
-      for (FieldVector vector : values) {
-        Vectors.finish(vector, row);
-      }
-      done = true;
-      return new Keys(values, row, Set.of());
-    } finally {
-      if (!done) {
-        Vectors.close(values);
-      }
-    }
   }
 
   private List<GranuleRange> byIndex(IndexUse use, List<GranuleRange> ranges, Reading reading)
@@ -804,7 +743,7 @@ final class PartPruning implements Pruning {
   /** Least and greatest values of all blocks as rows 2i and 2i + 1. */
   private boolean[] byMinMax(ByteReader in, IndexUse use, int blocks) {
     KeySpace space = use.space();
-    List<FieldVector> values = vectors(space);
+    List<FieldVector> values = space.newVectors(allocator);
     try {
       List<SingleValue> readers = new ArrayList<>();
       for (int i = 0; i < space.size(); i++) {

@@ -117,6 +117,8 @@ public final class Scan {
     private Optional<ColumnCache.Statement> statement = Optional.empty();
     private Optional<ConditionCache> conditions = Optional.empty();
     private boolean usingConditions;
+    private boolean usingBounds;
+    private Optional<String> bounded = Optional.empty();
     private AutoCloseable lease = () -> {};
     private Optional<Source> source = Optional.empty();
     private Optional<Observer> observer = Optional.empty();
@@ -170,6 +172,8 @@ public final class Scan {
       copy.statement = statement;
       copy.conditions = conditions;
       copy.usingConditions = usingConditions;
+      copy.usingBounds = usingBounds;
+      copy.bounded = bounded;
       copy.lease = lease;
       copy.source = source;
       copy.observer = observer;
@@ -543,6 +547,21 @@ public final class Scan {
     return with(w -> w.usingConditions = on);
   }
 
+  /**
+   * Whether granules are skipped by the least and greatest values that earlier scans have seen in
+   * them. The rows are the same either way, but their batches are not.
+   */
+  @Internal
+  public Scan usingGranuleBounds(boolean on) {
+    return with(w -> w.usingBounds = on);
+  }
+
+  /** Notes the bounds of one more of its columns, for {@link ScanTasks#extremes}. */
+  @Internal
+  public Scan notingBounds(String column) {
+    return with(w -> w.bounded = Optional.of(column));
+  }
+
   /** Shares a cache of marks with other scans. */
   public Scan markCache(MarkCache cache) {
     return with(w -> w.marks = cache);
@@ -560,8 +579,9 @@ public final class Scan {
      * Reports the granules that the indexes left. A scan of given granules does not call it.
      *
      * @param cachedGranules those of them that the cache of conditions skips
+     * @param boundedGranules the further ones that their bounds exclude
      */
-    void chose(ScanReport report, long cachedGranules);
+    void chose(ScanReport report, long cachedGranules, long boundedGranules);
 
     /** Reports what one of the scan's readers has read, when that is closed. */
     void read(long rows, long compressedBytes, long uncompressedBytes);
@@ -733,6 +753,7 @@ public final class Scan {
                 opening.readers(),
                 opening.unfiltered(),
                 opening.chosen().tasks(),
+                opening.bounds(),
                 workers(opening, 2).threads()));
   }
 
@@ -858,6 +879,7 @@ public final class Scan {
       Supplier<GranuleReader> readers,
       Supplier<GranuleReader> unfiltered,
       Chosen chosen,
+      BoundsPruning bounds,
       Optional<Executor> executor) {}
 
   /** The threads, but no more than the memory allows if each holds so many batches. */
@@ -996,18 +1018,26 @@ public final class Scan {
               .filter(any -> wishes.skipIndexes && (wishes.pruning || wishes.granules.isPresent()))
               .flatMap(
                   condition -> planner.textFilter(condition, utc && usual, wishes.marks, child));
+      BoundsPruning bounds =
+          wishes.usingBounds && !wishes.explaining && !isLimited()
+              ? planner.bounds(
+                  indexed.filter(any -> analyses), rowFilter, wishes.bounded, wishes.marks, child)
+              : BoundsPruning.NONE;
       Chosen work;
       try (Prefetches indexFiles = new Prefetches()) {
         work =
             choose(
                 chosen,
+                bounds,
                 rowFilter,
                 text,
                 new PartFilter(rowFilter, virtual, child),
                 indexFiles,
                 plans.keySet());
       }
-      observerOfChoice().ifPresent(one -> one.chose(work.report(), work.cachedGranules()));
+      observerOfChoice()
+          .ifPresent(
+              one -> one.chose(work.report(), work.cachedGranules(), work.boundedGranules()));
       FrameCache frames = wishes.frames.forScan(work.report().granulesAfterIndexes());
       ColumnCache columns =
           wishes
@@ -1041,6 +1071,7 @@ public final class Scan {
                           wishes.marks,
                           frames,
                           cached,
+                          bounds,
                           prefetch,
                           wishes.observer,
                           child),
@@ -1053,10 +1084,12 @@ public final class Scan {
                           wishes.marks,
                           frames,
                           cached,
+                          bounds,
                           prefetch,
                           wishes.observer,
                           child),
                   work,
+                  bounds,
                   wishes.executor.filter(e -> wishes.parallelism > 1)));
       opened = true;
       return result;
@@ -1079,10 +1112,15 @@ public final class Scan {
    * @param rowBytes the greatest average size of a row in a part
    */
   private record Chosen(
-      List<GranuleReader.Task> tasks, ScanReport report, long cachedGranules, long rowBytes) {}
+      List<GranuleReader.Task> tasks,
+      ScanReport report,
+      long cachedGranules,
+      long boundedGranules,
+      long rowBytes) {}
 
   private Chosen choose(
       Pruning choice,
+      BoundsPruning bounds,
       Optional<RowFilter> rows,
       Optional<TextFilter> text,
       PartFilter filter,
@@ -1103,6 +1141,7 @@ public final class Scan {
     int ranges = 0;
     long counted = 0;
     long cached = 0;
+    long bounded = 0;
     Map<String, Long> partitions = new HashMap<>();
     for (LoadedPart part : wishes.parts) {
       if (index % PARTS_AHEAD == 0) {
@@ -1153,8 +1192,10 @@ public final class Scan {
         partitions.merge(partition(part), part.rowCount(), Long::sum);
       }
       Optional<ConditionCache.Granules> known = rows.flatMap(of -> of.known(part));
-      List<GranuleRange> left = known.isPresent() ? known.get().worthReading(read) : read;
-      cached += GranuleRange.count(read) - GranuleRange.count(left);
+      List<GranuleRange> unknown = known.isPresent() ? known.get().worthReading(read) : read;
+      List<GranuleRange> left = bounds.worthReading(part, unknown);
+      cached += GranuleRange.count(read) - GranuleRange.count(unknown);
+      bounded += GranuleRange.count(unknown) - GranuleRange.count(left);
       long rowBytes = GranuleRange.count(left) > 1 ? rowBytes(part, columns) : 1;
       maxRowBytes = Math.max(maxRowBytes, rowBytes);
       cut(place, left, Math.min(wishes.batchRows, wishes.batchBytes / rowBytes), tasks);
@@ -1178,6 +1219,7 @@ public final class Scan {
             partitions,
             indexes),
         cached,
+        bounded,
         maxRowBytes);
   }
 

@@ -263,6 +263,28 @@ final class ScanPlanner {
         allocator);
   }
 
+  /**
+   * @param condition in UTC; empty if it is not worth analysing
+   * @param more a planned column whose bounds are noted too
+   */
+  BoundsPruning bounds(
+      Optional<Expression> condition,
+      Optional<RowFilter> filter,
+      Optional<String> more,
+      MarkCache cache,
+      BufferAllocator allocator) {
+    return new BoundsPruning(
+        withVirtual(),
+        condition,
+        condition.stream()
+            .flatMap(any -> filter.orElseThrow().columns().stream())
+            .map(plans::get)
+            .toList(),
+        more.stream().map(plans::get).toList(),
+        cache,
+        allocator);
+  }
+
   /** As {@link #pruning}, by the primary key alone. */
   Pruning keyPruning(Expression condition, MarkCache cache, BufferAllocator allocator) {
     return new PartPruning(

@@ -4,11 +4,13 @@ import io.coppice.base.check.Internal;
 import io.coppice.base.error.Closing;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.parts.column.Vectors;
+import io.coppice.parts.expression.Values;
 import io.coppice.parts.stream.DirectMemory;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Supplier;
@@ -34,6 +36,7 @@ public final class ScanTasks implements AutoCloseable {
   private final Supplier<GranuleReader> unfiltered;
   private final List<GranuleReader.Task> tasks;
   private final Queue<AutoCloseable> owned = new ConcurrentLinkedQueue<>();
+  private final BoundsPruning bounds;
   private final int maxThreads;
   private boolean closed;
 
@@ -44,7 +47,9 @@ public final class ScanTasks implements AutoCloseable {
       Supplier<GranuleReader> filtering,
       Supplier<GranuleReader> unfiltered,
       List<GranuleReader.Task> tasks,
+      BoundsPruning bounds,
       int maxThreads) {
+    this.bounds = bounds;
     this.maxThreads = maxThreads;
     this.allocator = allocator;
     this.lease = lease;
@@ -67,6 +72,14 @@ public final class ScanTasks implements AutoCloseable {
   /** The rows of a task, whether they pass the condition or not. */
   public int rowCount(int task) {
     return tasks.get(task).rows();
+  }
+
+  /**
+   * Values among which are the first and the last of a column in a task, in any direction. Empty
+   * unless the scan has {@linkplain Scan#notingBounds noted} them before.
+   */
+  public Optional<Values> extremes(int task, String column) throws IOException {
+    return bounds.extremes(tasks.get(task), column);
   }
 
   /**

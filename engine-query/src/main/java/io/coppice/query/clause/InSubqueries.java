@@ -29,8 +29,8 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * Chooses between a set and an {@link InJoin} for each {@code column IN (SELECT …)} that a WHERE
- * requires. It does so before the WHERE is resolved, which builds the sets.
+ * Chooses between a set and an {@link InJoin} for each {@code column [NOT] IN (SELECT …)} that a
+ * WHERE requires. It does so before the WHERE is resolved, which builds the sets.
  */
 public record InSubqueries(Context context, Names names) {
   private static final Pattern OF_ANY_ORDER =
@@ -51,7 +51,7 @@ public record InSubqueries(Context context, Names names) {
   public record Joined(PlanNode rows, Optional<Expression> where) {}
 
   /**
-   * The rows with the joins that pay. A join changes their order, so it must not show.
+   * The rows with the joins that pay. A semi join changes their order, so it must not show.
    *
    * @param items those of the SELECT, resolved
    */
@@ -59,21 +59,22 @@ public record InSubqueries(Context context, Names names) {
     Optional<Expression> where = select.where();
     Joined same = new Joined(rows, where);
     List<Expression> written = where.map(InSubqueries::conjuncts).orElse(List.of());
-    if (written.stream().noneMatch(InSubqueries::isCandidate)
-        || !isAllowed()
-        || !(InJoin.areUnordered(rows) || ignoresOrder(select, items, rows.types()))
-        || !InJoin.mayFilter(rows)) {
+    if (written.stream().allMatch(one -> candidate(one).isEmpty()) || !isAllowed()) {
       return same;
     }
+    boolean anyOrder = InJoin.areUnordered(rows) || ignoresOrder(select, items, rows.types());
     Map<Expression, InJoin> joins = new LinkedHashMap<>();
     for (Expression test : written) {
-      if (isCandidate(test)
-          && names.resolve(test.children().get(0)) instanceof Identifier column
+      Candidate one = candidate(test).orElse(null);
+      if (one != null
+          && (anyOrder || one.kind() != InJoin.Kind.IN)
+          && InJoin.mayFilter(rows)
+          && names.resolve(one.subject()) instanceof Identifier column
           && rows.types().containsKey(column.name())) {
         names
-            .analysedAhead((Expression.Subquery) test.children().get(1))
+            .analysedAhead(one.query())
             .filter(InJoin::mayTake)
-            .ifPresent(query -> joins.put(test, new InJoin(column, query)));
+            .ifPresent(query -> joins.put(test, new InJoin(column, query, one.kind())));
       }
     }
     if (joins.isEmpty() || InJoin.canFail(rows)) {
@@ -140,15 +141,43 @@ public record InSubqueries(Context context, Names names) {
         : operands.stream().flatMap(one -> conjuncts(one).stream()).toList();
   }
 
-  private static boolean isCandidate(Expression written) {
+  private record Candidate(Expression subject, Expression.Subquery query, InJoin.Kind kind) {}
+
+  /** Standard SQL writes NOT IN with {@code not}, and with {@code ifNull} for a Nullable column. */
+  private static Optional<Candidate> candidate(Expression written) {
+    List<Expression> negated = arguments("not", 1, written);
+    if (negated.isEmpty()) {
+      return candidate("in", written, InJoin.Kind.IN)
+          .or(() -> candidate("notIn", written, InJoin.Kind.NOT_IN));
+    }
+    List<Expression> guarded = arguments("ifNull", 2, negated.get(0));
+    return !guarded.isEmpty() && guarded.get(1).equals(Literal.IntegerLiteral.of(0))
+        ? candidate("in", guarded.get(0), InJoin.Kind.NULL_OR_NOT_IN)
+        : candidate("in", negated.get(0), InJoin.Kind.NOT_IN);
+  }
+
+  private static Optional<Candidate> candidate(String name, Expression test, InJoin.Kind kind) {
+    List<Expression> sides = arguments(name, 2, test);
+    return !sides.isEmpty()
+            && sides.get(0) instanceof Identifier
+            && sides.get(1) instanceof Expression.Subquery query
+            && !query.exists()
+            && query.body() instanceof Query.Body
+        ? Optional.of(new Candidate(sides.get(0), query, kind))
+        : Optional.empty();
+  }
+
+  /** The arguments of a call of one function; none for any other expression. */
+  private static List<Expression> arguments(String name, int count, Expression written) {
+    if (written instanceof Expression.Parenthesized brackets) {
+      return arguments(name, count, brackets.inner());
+    }
     return written instanceof FunctionCall call
-        && call.name().equals("in")
-        && call.parameters().isEmpty()
-        && call.arguments().size() == 2
-        && call.arguments().get(0) instanceof Identifier
-        && call.arguments().get(1) instanceof Expression.Subquery query
-        && !query.exists()
-        && query.body() instanceof Query.Body;
+            && call.name().equals(name)
+            && call.parameters().isEmpty()
+            && call.arguments().size() == count
+        ? call.arguments()
+        : List.of();
   }
 
   /** Limits and the demands for indexes apply to the query as it is written. */

@@ -38,7 +38,7 @@ import org.apache.arrow.memory.BufferAllocator;
  *   <li>Each thread takes tasks of the scan, and keeps the keys and positions of its best rows.
  *   <li>If the first key is a stored number or time, that column is read first. Granules in which
  *       no value reaches the best threshold so far are not read further, not even for the filter.
- *       The bounds of a cached column may tell that without a look at its rows.
+ *       The bounds that earlier scans have noted may tell that without a look at its rows.
  *   <li>The other columns are read for the winners, from the same parts.
  * </ol>
  */
@@ -191,6 +191,9 @@ public final class TopScanRows extends BlockRows {
         long bytes = rows.uncompressedBytes() + probe.uncompressedBytes();
         if (probed.isEmpty() || bound.get() == Long.MAX_VALUE) {
           rows.read(task, this::offer);
+        } else if (!mayReach()) {
+          progress.cancellation().check();
+          continue;
         } else {
           reachingCount = 0;
           probe.read(task, this::noteReaching);
@@ -204,6 +207,19 @@ public final class TopScanRows extends BlockRows {
         report();
       }
       return best.take();
+    }
+
+    /** Whether the bounds of the task's granules leave a value that reaches the bound. */
+    private boolean mayReach() throws IOException {
+      Values extremes = tasks.extremes(task, probed.orElseThrow()).orElse(null);
+      if (extremes == null) {
+        return true;
+      }
+      int count = extremes.size();
+      BatchColumn column = BatchColumn.of(extremes, keyColumns.get(0).type(), count, memory);
+      boolean reaches = choose(probedKey, List.of(column), count) > 0;
+      memory.release();
+      return reaches;
     }
 
     /** Fills {@link #chosen}; returns how many rows reach the bound. */

@@ -61,6 +61,10 @@ final class JoinFilters {
   /** Rows that may be stored are tested if a condition leaves one in so many keys at most. */
   private static final int MIN_STORED_SELECTIVITY = 5;
 
+  /** IN and EXISTS become such joins. Their outer rows often have few of the keys. */
+  private static final Set<Join.Strictness> OF_SUBQUERIES =
+      Set.of(Join.Strictness.SEMI, Join.Strictness.ANTI, Join.Strictness.ANY);
+
   /** A condition for a read, and about the share of rows that pass it. */
   private record Test(Expression condition, double share) {}
 
@@ -121,7 +125,7 @@ final class JoinFilters {
             ? ProbedRead.guessedRowsWithoutConditions(join.right()) > 0
             : ProbedRead.isFiltered(join.right())
                 || reach(join.right())
-                || join.strictness() == Join.Strictness.SEMI;
+                || OF_SUBQUERIES.contains(join.strictness());
     for (int i = 0; i < spec.keys().size(); i++) {
       JoinSpec.Key key = spec.keys().get(i);
       OutputColumn stored = spec.stored().get(key.right());
@@ -257,7 +261,7 @@ final class JoinFilters {
       OutputColumn column, CompactColumn keys, int rows, long maxConstants) {
 
     ValueSet set = new ValueSet("_join" + ++setCount, List.of(column.type()), bytes -> {});
-    set.limitRanges(maxConstants / CONSTANTS_OF_RANGE + Long.signum(maxConstants));
+    set.limitRanges(Math.max(FEW_CONSTANTS, maxConstants) / CONSTANTS_OF_RANGE + 1);
     SetOperand operand =
         new SetOperand(
             set,

@@ -96,6 +96,9 @@ final class ProfileExplanation {
     if (scan.cachedGranules() > 0) {
       details.add("Granules skipped by the query condition cache: " + scan.cachedGranules());
     }
+    if (scan.boundedGranules() > 0) {
+      details.add("Granules skipped by their bounds: " + scan.boundedGranules());
+    }
     if (chosen.rowsCounted() > 0) {
       details.add("Rows counted from indexes: " + chosen.rowsCounted());
     }

@@ -15,12 +15,19 @@ import java.util.Map;
 import java.util.function.Function;
 
 /**
- * {@code column IN (query)} as a semi join. That holds the outer rows, and their keys filter the
- * tables of the query. A set would need all rows of the query first.
+ * {@code column [NOT] IN (query)} as a semi or anti join. That holds the outer rows, and their keys
+ * filter the tables of the query. A set would need all rows of the query first.
  *
  * @param query analysed, with one column
  */
-public record InJoin(Identifier column, PlanNode query) {
+public record InJoin(Identifier column, PlanNode query, Kind kind) {
+  /** Which rows pass. */
+  public enum Kind {
+    IN,
+    NOT_IN,
+    NULL_OR_NOT_IN
+  }
+
   private static final int MIN_MEMBERS_OF_ROW = 8;
 
   /**
@@ -115,8 +122,12 @@ public record InJoin(Identifier column, PlanNode query) {
         && estimates.rows(inner) > MIN_MEMBERS_OF_ROW * estimates.rows(outer);
   }
 
-  /** The rows whose column is among the members. */
-  public PlanNode over(PlanNode rows) {
+  /** The rows that pass. */
+  public PlanNode over(PlanNode all) {
+    PlanNode rows =
+        kind == Kind.NOT_IN && all.types().get(column.name()).holdsNull()
+            ? JoinRewrite.filtered(all, List.of(FunctionCall.of("isNotNull", column)))
+            : all;
     OutputColumn member = query.columns().get(0);
     String name = Expressions.free("member of subquery", rows.types()::containsKey);
     PlanNode members =
@@ -133,9 +144,9 @@ public record InJoin(Identifier column, PlanNode query) {
         pairs.left(),
         members,
         Join.Kind.LEFT,
-        Join.Strictness.SEMI,
+        kind == Kind.IN ? Join.Strictness.SEMI : Join.Strictness.ANTI,
         pairs.conditions(),
         Map.of(),
-        pairs.columns());
+        kind == Kind.IN ? pairs.columns() : rows.columns());
   }
 }

@@ -36,6 +36,7 @@ public record Measurement(
    *
    * @param chosen the parts and granules that the indexes left
    * @param cachedGranules those of them that the query condition cache skipped
+   * @param boundedGranules the further ones that their bounds excluded
    * @param rowCount read from the parts, before any condition
    * @param cacheHits segments of columns that the cache of columns had
    */
@@ -43,6 +44,7 @@ public record Measurement(
       String name,
       ScanReport chosen,
       long cachedGranules,
+      long boundedGranules,
       long rowCount,
       long compressedBytes,
       long uncompressedBytes,

@@ -9,6 +9,7 @@ final class ScanMeter implements Scan.Observer {
   private final String name;
   private Optional<ScanReport> chosen = Optional.empty();
   private long cachedGranules;
+  private long boundedGranules;
   private long rowCount;
   private long compressedBytes;
   private long uncompressedBytes;
@@ -21,7 +22,8 @@ final class ScanMeter implements Scan.Observer {
 
   /** A source may give a scan up and open another, so the last choice counts. */
   @Override
-  public synchronized void chose(ScanReport report, long cached) {
+  public synchronized void chose(ScanReport report, long cached, long bounded) {
+    boundedGranules = bounded;
     chosen = Optional.of(report);
     cachedGranules = cached;
   }
@@ -47,6 +49,7 @@ final class ScanMeter implements Scan.Observer {
                 name,
                 report,
                 cachedGranules,
+                boundedGranules,
                 rowCount,
                 compressedBytes,
                 uncompressedBytes,

@@ -83,6 +83,7 @@ final class TableSample implements TableStatistics {
             .over(parts)
             .in(context.surroundings())
             .skipIndexes(false)
+            .usingGranuleBounds(source.usesGranuleBounds())
             .usingColumnCache(false);
     this.kept = KEPT.get(largest.cached(), any -> new ConcurrentHashMap<>());
     this.sizeClass = (int) (10 * Math.log1p((double) table.estimatedRows()));

@@ -238,7 +238,7 @@ public final class TableSource implements Source {
     checkLimits(names, scan);
     return RewrittenRows.of(
         new TopScanRows(
-            scan.openTasks(context.allocator()),
+            probed(order).map(scan::notingBounds).orElse(scan).openTasks(context.allocator()),
             read,
             keys,
             order.keys(),
@@ -476,9 +476,17 @@ public final class TableSource implements Source {
         .skipIndexes(QueryKeys.USE_SKIP_INDEXES.in(context.settings()))
         .partOf(context.read().scans())
         .usingColumnCache(QueryKeys.USE_COLUMNS_CACHE.in(context.settings()))
+        .usingGranuleBounds(usesGranuleBounds())
         .deleted(readsDeleted())
         .usingConditionCache(
             !readsDeleted() && QueryKeys.USE_QUERY_CONDITION_CACHE.in(context.settings()));
+  }
+
+  /** Bounds change the batches of a scan, on which the order of stored rows may depend. */
+  boolean usesGranuleBounds() {
+    return QueryKeys.COPPICE_USE_GRANULE_BOUNDS.in(context.settings())
+        && QueryKeys.USE_SKIP_INDEXES.in(context.settings())
+        && !context.read().mayStoreRows();
   }
 
   /** Projections and the cache of conditions need not know the rows that a DELETE has marked. */

@@ -42,10 +42,13 @@ final class InBinder {
     Expression left = call.arguments().get(0);
     Expression right = call.arguments().get(1);
     List<Value> row = expressions.bindAll(ExpressionBinder.row(left).orElse(List.of(left)));
-    Value found =
-        right.bare() instanceof Expression.Subquery query && !query.exists()
-            ? inQuery(row, expressions.query(query), filters && !negated)
-            : inList(row, right);
+    if (right.bare() instanceof Expression.Subquery query && !query.exists()) {
+      return inQuery(row, expressions.query(query), filters, negated);
+    }
+    return negatedIf(negated, inList(row, right));
+  }
+
+  private Value negatedIf(boolean negated, Value found) {
     return negated ? comparisons.not(found) : found;
   }
 
@@ -81,7 +84,7 @@ final class InBinder {
         : value;
   }
 
-  private Value inQuery(List<Value> given, BoundQuery written, boolean filters) {
+  private Value inQuery(List<Value> given, BoundQuery written, boolean filters, boolean negated) {
     Refusals.requireCount("the query behind IN", written.fields().size(), given.size());
     List<Value> row = new ArrayList<>();
     List<DataType> types = new ArrayList<>();
@@ -115,11 +118,11 @@ final class InBinder {
             subject,
             new Expression.Subquery(query.body(binding), false));
     if (!anyNull) {
-      return found;
+      return negatedIf(negated, found);
     }
     if (row.size() > 1) {
-      if (!filters) {
-        return quantified("equals", false, row, query);
+      if (!filters || negated) {
+        return negatedIf(negated, quantified("equals", false, row, query));
       }
       // In a tuple, ClickHouse takes NULL for equal to NULL.
       return comparisons.chain(
@@ -129,7 +132,16 @@ final class InBinder {
                   Stream.of(found))
               .toList());
     }
-    return filters ? found : withUnknown(subject, query, found);
+    if (filters && !negated) {
+      return found;
+    }
+    Value member = calls.call("ifNull", found, Value.of(0));
+    Value unknown = isUnknown(subject, query);
+    // As an operand of AND, the test for a member can become a join.
+    return filters
+        ? calls.test("and", calls.test("not", member), calls.test("not", unknown))
+        : negatedIf(
+            negated, calls.test("or", member, calls.call("if", unknown, Value.NULL, Value.of(0))));
   }
 
   /**
@@ -169,7 +181,8 @@ final class InBinder {
             .toList());
   }
 
-  private Value withUnknown(Value subject, BoundQuery query, Value found) {
+  /** Whether the test is NULL if no member is equal. */
+  private Value isUnknown(Value subject, BoundQuery query) {
     List<Value> unknown = new ArrayList<>();
     if (query.values().get(0).nullable()) {
       unknown.add(query.hasRow(binding, members -> calls.test("isNull", members.get(0))));
@@ -178,7 +191,6 @@ final class InBinder {
       unknown.add(
           calls.test("and", calls.test("isNull", subject), BoundQuery.exists(query.body(binding))));
     }
-    Value otherwise = calls.call("if", comparisons.chain("or", unknown), Value.NULL, Value.of(0));
-    return calls.test("or", calls.call("ifNull", found, Value.of(0)), otherwise);
+    return comparisons.chain("or", unknown);
   }
 }

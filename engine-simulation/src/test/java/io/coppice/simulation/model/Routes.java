@@ -111,6 +111,20 @@ final class Routes {
               projected(row -> row.get(column) == value, "v", column));
         }
       }
+      bounds();
+    }
+
+    /** The first filter of a column notes the bounds of its granules, and later ones use them. */
+    private void bounds() throws IOException {
+      List<String> columns = List.copyOf(schema.fields().keySet());
+      String column = columns.get(rows.size() % columns.size());
+      for (Map<String, Long> one : List.of(rows.get(0), rows.get(rows.size() - 1))) {
+        long value = one.get(column);
+        require(
+            "SELECT v FROM %s WHERE %s %s"
+                .formatted(name(), column, value == Row.NULL ? "IS NULL" : "= " + value),
+            projected(row -> row.get(column) == value, "v"));
+      }
     }
 
     private List<Map<String, Long>> projected(

@@ -13,6 +13,9 @@ final class Search {
       EnumSet.of(
           Threshold.FINAL_LONE_ROWS,
           Threshold.FINAL_LARGE_PART_TIMES,
+          Threshold.KEY_SEARCHED_ROWS,
+          Threshold.SCAN_BOUNDED_GRANULES,
+          Threshold.SCAN_UNANALYSED_ROWS,
           Threshold.MUTATION_SET_BYTES,
           Threshold.BUFFERED_PART_BYTES,
           Threshold.BUFFERED_DIRECTORY_BYTES,
