@@ -195,6 +195,9 @@ public enum Threshold {
   /** More groups are partitioned if they have few rows each, or if one thread aggregates them. */
   GROUP_MANY(100_000, 1, 256),
 
+  /** The table of a run with so many groups keeps its keys for the next run, if they repeat. */
+  GROUP_KEPT_KEYS(256, 1, 4),
+
   /** No more groups are too few to keep the threads of partitions busy. */
   GROUP_VERY_FEW(64, 1, 4),
 

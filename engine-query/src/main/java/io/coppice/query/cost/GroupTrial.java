@@ -19,6 +19,7 @@ public final class GroupTrial {
   private static final int BATCHES = FIRST_BATCHES.length;
 
   private final long toleratedGroups;
+  private final long fittingGroups;
   private int batch;
   private long rowsBefore;
   private int groupsBefore;
@@ -26,8 +27,10 @@ public final class GroupTrial {
   /**
    * @param inputRows about the rows of all runs
    * @param leading whether the run is among the first, which stand for the whole input
+   * @param fittingGroups a leading run passes if the input seems to have no more groups
    */
-  public GroupTrial(long inputRows, boolean leading) {
+  public GroupTrial(long inputRows, boolean leading, long fittingGroups) {
+    this.fittingGroups = fittingGroups;
     this.toleratedGroups =
         Math.min(2L * Threshold.GROUP_MANY.size(), inputRows / INPUT_ROWS_OF_GROUP);
     this.batch =
@@ -36,6 +39,7 @@ public final class GroupTrial {
 
   private GroupTrial() {
     this.toleratedGroups = Long.MAX_VALUE;
+    this.fittingGroups = 0;
     this.batch = BATCHES;
   }
 
@@ -62,7 +66,7 @@ public final class GroupTrial {
   /** Judges the groups after any piece of a batch. */
   public boolean failsAfterPiece(int groups, long rows) {
     return batch < BATCHES
-        ? FIRST_BATCHES[batch].isExceededBy(groups)
+        ? FIRST_BATCHES[batch].isExceededBy(groups) && !areAmong(fittingGroups, groups, rows)
         : groups > toleratedGroups && areMany(groups, rows);
   }
 
@@ -75,7 +79,14 @@ public final class GroupTrial {
         Threshold.GROUP_GROWING.isExceededBy(groups) && groups > 1.6 * groupsBefore;
     rowsBefore = rows;
     groupsBefore = groups;
-    return ++batch == BATCHES && (keepsGrowing || seldomRepeat(groups, rows));
+    return ++batch == BATCHES
+        && (keepsGrowing || seldomRepeat(groups, rows))
+        && !areAmong(fittingGroups, groups, rows);
+  }
+
+  /** Whether rows have no more groups than if they were drawn at random from so many keys. */
+  public static boolean areAmong(long keyCount, int groups, long rows) {
+    return keyCount > 0 && groups <= -keyCount * StrictMath.expm1(-(double) rows / keyCount);
   }
 
   /** Whether most of many rows have a group of their own. */

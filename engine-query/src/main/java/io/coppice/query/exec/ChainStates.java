@@ -37,6 +37,8 @@ final class ChainStates implements GroupRows.States, GroupingSink.Owner {
    */
   private static final int MORE_BATCHES = 8;
 
+  private static final int MIN_ROWS_OF_KEPT_KEY = 16;
+
   /** Rows that are added at once where they may be large. */
   private static final int PIECE_ROWS = 8192;
 
@@ -160,7 +162,19 @@ final class ChainStates implements GroupRows.States, GroupingSink.Owner {
   }
 
   private GroupTrial trial(long inputRows, boolean leading) {
-    return avoidsPartitions() ? GroupTrial.lenient() : new GroupTrial(inputRows, leading);
+    return avoidsPartitions()
+        ? GroupTrial.lenient()
+        : new GroupTrial(inputRows, leading, fittingGroups(inputRows));
+  }
+
+  /**
+   * Tables of narrow keys that last from run to run beat partitions up to so many groups. Rows that
+   * go into a table keep the order of groups that they had in earlier releases.
+   */
+  private long fittingGroups(long inputRows) {
+    return grouping.hasNarrowKeys() && subtotals == null && !resources.read().mayStoreRows()
+        ? Math.min(Threshold.GROUP_MANY.size(), inputRows / MIN_ROWS_OF_KEPT_KEY)
+        : 0;
   }
 
   private boolean isMemoryShort() {
@@ -240,7 +254,9 @@ final class ChainStates implements GroupRows.States, GroupingSink.Owner {
   private boolean paysToPartition(boolean firstRun) {
     boolean early = few.rowCount() <= expectedRows / 4;
     return Threshold.GROUP_TOO_MANY.isExceededBy(few.count())
-        || (firstRun && GroupTrial.seldomRepeat(few.count(), few.rowCount()))
+        || (firstRun
+            && GroupTrial.seldomRepeat(few.count(), few.rowCount())
+            && !GroupTrial.areAmong(fittingGroups(expectedRows), few.count(), few.rowCount()))
         || (early && GroupTrial.areMany(few.count(), few.rowCount()))
         || (early
             && Threshold.GROUP_VERY_FEW.isExceededBy(few.count())
@@ -282,15 +298,18 @@ final class ChainStates implements GroupRows.States, GroupingSink.Owner {
 
   /** Takes over the states of a run, whose tables then serve another one. */
   private void merge(GroupStates later) {
-    if (few == null) {
+    if (few == null && !later.hasKeptKeys()) {
       few = later;
       few.use(resources, limitBytes / 8);
       return;
     }
     try {
+      if (few == null) {
+        few = newStates();
+        few.use(resources, limitBytes / 8);
+      }
       if (later.ordered()) {
-        few.add(later);
-        later.clear();
+        few.takeRun(later);
       }
     } catch (RuntimeException | Error e) {
       later.close();

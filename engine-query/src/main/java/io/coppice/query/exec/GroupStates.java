@@ -1,5 +1,6 @@
 package io.coppice.query.exec;
 
+import io.coppice.base.check.Threshold;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
@@ -38,6 +39,9 @@ public final class GroupStates implements BatchSink {
 
   /** Null without keys, and after {@link #takeKeys}. */
   private GroupKeys groups;
+
+  /** Null unless the table has keys of earlier runs, which need have no row here. */
+  private KeptGroups kept;
 
   private int countWithoutTable = 1;
   private final Reserved reserved;
@@ -122,6 +126,9 @@ public final class GroupStates implements BatchSink {
           groups == null
               ? Aggregator.oneGroup(piece.rows())
               : groups.of(evaluate(grouping.keys(), values), piece.rows(), memory);
+      if (kept != null) {
+        kept.use(of, piece.rows(), count());
+      }
       if (grouping.takesRowsByGroup() && GroupOrder.pays(of, piece.rows(), count())) {
         ColumnBatch ordered = piece.pick(order.of(of, piece.rows(), count()), memory);
         values = new TypedExpression.Batch(ordered, memory);
@@ -179,8 +186,47 @@ public final class GroupStates implements BatchSink {
 
   /** Adds the groups of rows that come behind; {@code later} stays as it is. */
   public void add(GroupStates later) {
-    add(later.keys(memory), later);
+    if (later.kept == null) {
+      add(later.keys(memory), later);
+    } else if (later.rowCount > 0) {
+      merge(
+          later,
+          later.kept.numbersIn(
+              this,
+              later.count(),
+              some -> groupsOfStates(later.keys(memory).take(some, 0, some.length))));
+    }
     rowCount += later.rowCount;
+  }
+
+  /**
+   * Adds the states of a run, and clears them for a later one. If most of their keys were known
+   * here, they keep these. The result is the same, because each kept key has its place here.
+   */
+  void takeRun(GroupStates later) {
+    int before = count();
+    add(later);
+    int usedCount = later.usedCount();
+    if (groups != null
+        && Threshold.GROUP_KEPT_KEYS.isReachedBy(usedCount)
+        && count() - before <= usedCount / 2
+        && usedCount >= later.count() / 2) {
+      later.kept = later.kept == null ? new KeptGroups() : later.kept;
+      later.kept.clear();
+      later.clearStates();
+    } else {
+      later.clear();
+    }
+  }
+
+  /** Whether some groups may have no row. Such states can only be added to others. */
+  boolean hasKeptKeys() {
+    return kept != null;
+  }
+
+  /** How many groups have a row. */
+  int usedCount() {
+    return kept == null ? count() : kept.usedCount();
   }
 
   /** Adds the groups of other states under these keys, a row for each. */
@@ -223,10 +269,16 @@ public final class GroupStates implements BatchSink {
 
   /** Forgets all groups and keeps what memory it can; always true. */
   public boolean clear() {
-    dropResults();
     if (groups != null) {
       groups.clear();
     }
+    kept = null;
+    clearStates();
+    return true;
+  }
+
+  private void clearStates() {
+    dropResults();
     for (int i = 0; i < states.size(); i++) {
       if (!states.get(i).clear()) {
         states.get(i).close();
@@ -237,7 +289,6 @@ public final class GroupStates implements BatchSink {
     rowCount = 0;
     compactedBytes = 0;
     inputBytes = 0;
-    return true;
   }
 
   /** Whether the results depend on the order in which rows are added or states merged. */
@@ -269,6 +320,7 @@ public final class GroupStates implements BatchSink {
       compact();
       bytes = compactedBytes;
     }
+    bytes += kept == null ? 0 : kept.heapBytes();
     heapBytes = Math.max(heapBytes, bytes + (groups == null ? 0 : groups.heapBytes()));
   }
 
@@ -399,6 +451,7 @@ public final class GroupStates implements BatchSink {
       // A caller may still refer to this object, whose memory no longer counts.
       states.clear();
       groups = null;
+      kept = null;
       memory.close();
       reserved.close();
       allocator.close();

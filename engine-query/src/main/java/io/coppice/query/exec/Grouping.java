@@ -4,6 +4,7 @@ import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.language.type.DataType;
+import io.coppice.parts.aggregate.values.TypePredicates;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.query.cost.RowCosts;
 import java.util.ArrayList;
@@ -73,6 +74,11 @@ final class Grouping {
     return inputs.stream()
         .anyMatch(
             input -> input.constantValue().isEmpty() && input.type().bare().widthBytes() == 0);
+  }
+
+  /** Whether each key is held as an integer. */
+  boolean hasNarrowKeys() {
+    return keys.stream().map(TypedExpression::type).allMatch(TypePredicates::heldAsLongs);
   }
 
   /** About what computing and aggregating the inputs of a row costs. */

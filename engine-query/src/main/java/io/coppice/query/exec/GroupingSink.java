@@ -83,7 +83,8 @@ final class GroupingSink extends RunSink {
       long grownBytes = states.sizeBytes() - reportedBytes;
       reportedBytes += grownBytes;
       if (owner.isTooLarge(states, grownBytes)
-          || trial.failsAfterPiece(states.count(), states.rowCount())) {
+          || (trial.failsAfterPiece(states.count(), states.rowCount())
+              && trial.failsAfterPiece(states.usedCount(), states.rowCount()))) {
         rest = owner.scattering(states);
       }
     }
@@ -93,7 +94,7 @@ final class GroupingSink extends RunSink {
   public void endBatch() {
     if (rest != null) {
       rest.endBatch();
-    } else if (trial.failsAfterBatch(states.count(), states.rowCount())) {
+    } else if (trial.failsAfterBatch(states.usedCount(), states.rowCount())) {
       rest = owner.scattering(states);
     }
   }

@@ -1,0 +1,79 @@
+package io.coppice.query.exec;
+
+import io.coppice.base.bytes.Heap;
+import java.util.Arrays;
+import java.util.function.UnaryOperator;
+
+/**
+ * What a table of groups remembers when it keeps its keys from one run to the next: which groups
+ * the present run has, and their numbers in the states that take each run. Confined to one thread
+ * at a time.
+ */
+final class KeptGroups {
+  /** 1 for each group with a row in the present run. */
+  private byte[] used = new byte[0];
+
+  /** For each group, one more than its number in {@link #target}; 0 if that is not known. */
+  private int[] numbers = new int[0];
+
+  private GroupStates target;
+
+  /** Notes the groups of some rows. */
+  void use(int[] groups, int rows, int groupCount) {
+    if (used.length < groupCount) {
+      used = Heap.copyOf(used, groupCount + groupCount / 2);
+      numbers = Heap.copyOf(numbers, used.length);
+    }
+    byte[] marks = used;
+    for (int row = 0; row < rows; row++) {
+      marks[groups[row]] = 1;
+    }
+  }
+
+  /** How many groups the present run has. */
+  int usedCount() {
+    int count = 0;
+    for (byte one : used) {
+      count += one;
+    }
+    return count;
+  }
+
+  /**
+   * The number of each group in some states; -1 for a group without a row in the present run.
+   *
+   * @param lookup finds or adds some ascending groups there, and gives their numbers
+   */
+  int[] numbersIn(GroupStates states, int groupCount, UnaryOperator<int[]> lookup) {
+    if (!states.equals(target)) {
+      target = states;
+      Arrays.fill(numbers, 0);
+    }
+    int[] mapping = Heap.ints(groupCount);
+    int unknownCount = 0;
+    for (int group = 0; group < groupCount; group++) {
+      if (numbers[group] == 0 && used[group] == 1) {
+        mapping[unknownCount++] = group;
+      }
+    }
+    if (unknownCount > 0) {
+      int[] found = lookup.apply(Heap.copyOf(mapping, unknownCount));
+      for (int i = 0; i < unknownCount; i++) {
+        numbers[mapping[i]] = found[i] + 1;
+      }
+    }
+    for (int group = 0; group < groupCount; group++) {
+      mapping[group] = numbers[group] * used[group] - 1;
+    }
+    return mapping;
+  }
+
+  /** Begins another run. */
+  void clear() {
+    Arrays.fill(used, (byte) 0);
+  }
+
+  long heapBytes() {
+    return used.length * (1L + Integer.BYTES);
+  }
+}
