@@ -49,6 +49,8 @@ record Workload(
       case "ticks" -> Ticks.workload(rows.orElse(5_000_000));
       case "product" -> Actions.analytics(rows.orElse(5_000_000));
       case "rollup" -> Actions.rollups(rows.orElse(5_000_000));
+      case "application" -> Shop.application(rows.orElse(5_000_000));
+      case "groups" -> Shop.groups(rows.orElse(5_000_000));
       case "events" -> Events.workload(false, rows.orElse(2_000_000));
       case "typed-events" -> Events.workload(true, rows.orElse(2_000_000));
       default ->
@@ -56,7 +58,7 @@ record Workload(
               "unknown workload "
                   + name
                   + "; there are web, logs, tokens, metrics, star, layers, ticks, product, rollup,"
-                  + " events and typed-events");
+                  + " application, groups, events and typed-events");
     };
   }
 
