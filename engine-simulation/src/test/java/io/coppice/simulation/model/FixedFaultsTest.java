@@ -106,6 +106,22 @@ class FixedFaultsTest {
         """);
   }
 
+  @Test
+  void theIdsOfADetachedPartOutlastATruncate() {
+    Search.requirePasses(
+        """
+        plain tables on 1 machine, seed 8300791
+        a> CREATE TABLE t (k Int32, v Int32, s Int32, a Int32, b Int64) ENGINE = MergeTree() PARTITION BY k % 2 ORDER BY k SETTINGS index_granularity = 2, non_replicated_deduplication_window = 100
+        a> INSERT INTO t (k, v, s, a, b) SETTINGS max_insert_block_size = 2, min_insert_block_size_rows = 2 VALUES (4, 4, 4, 5, 1)
+        a> INSERT INTO t (k, v, s, a, b) SETTINGS max_insert_block_size = 2, min_insert_block_size_rows = 2 VALUES (28, 3, 4, 1, 70000), (4, 4, 4, 5, 1)
+        a> INSERT INTO t (k, v, s, a, b) SETTINGS max_insert_block_size = 2, min_insert_block_size_rows = 2 VALUES (8, 8, 2, 1, 1)
+        a> ALTER TABLE t DETACH PART 'with row 8'
+        a> TRUNCATE TABLES FROM default LIKE 't'
+        a> ALTER TABLE t (ATTACH PARTITION 0)
+        a> INSERT INTO t (k, v, s, a, b) SETTINGS max_insert_block_size = 2, min_insert_block_size_rows = 2 VALUES (8, 8, 2, 1, 1)
+        """);
+  }
+
   /** The retry could not give its staged parts the name that an older directory had. */
   @Test
   void aRestoreResumesBesideADirectoryThatAPowerCutBroughtBack() {

@@ -402,8 +402,9 @@ final class Inserts {
     }
     if (use.disturbed() && !use.insert().equals(insert)) {
       // The id of rows that have been deleted must not drop those of a different insert.
-      // Rows that a TTL has deleted would expire again.
+      // Rows that a TTL has deleted would expire again, and a merge may have cancelled rows.
       return (repeated
+              || table.schema.fold().cancels()
               || rows.stream()
                   .allMatch(
                       row -> table.schema.isDue(table.schema.inserted(row), change.nowSeconds()))

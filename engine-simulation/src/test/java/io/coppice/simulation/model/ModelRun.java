@@ -209,7 +209,10 @@ final class ModelRun implements AutoCloseable {
       // A replica can assign a merge at any time.
       if (rested
           && !crashes
-          && (e.code() != ErrorCode.PART_IS_TEMPORARILY_LOCKED || isCurrent(machine))) {
+          && (e.code() != ErrorCode.PART_IS_TEMPORARILY_LOCKED || isCurrent(machine))
+          && (e.code() != ErrorCode.NO_SUCH_DATA_PART
+              || !machines.kind.replicated()
+              || machine.parts(line.get("table")).stream().anyMatch(e.getMessage()::contains))) {
         Refusals.Lasting listed =
             Refusals.listed(e)
                 .orElseThrow(() -> new Finding(Finding.Kind.LASTING_REFUSAL, Refusals.text(e), e));

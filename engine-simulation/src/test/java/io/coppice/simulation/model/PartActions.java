@@ -211,7 +211,10 @@ final class PartActions {
     ModelTable table = change.table();
     Map<InsertId, InsertId.Use> taken = new HashMap<>(table.ids);
     detach.run();
-    taken.keySet().removeAll(table.ids.keySet());
+    // An id that has become uncertain may be in either place.
+    taken
+        .keySet()
+        .removeIf(id -> table.ids.containsKey(id) && (certain || table.ids.get(id).certain()));
     // The parts of folded rows may be empty, and those stay in the table.
     boolean kept = certain && !table.schema.fold().cancels();
     taken.forEach(

@@ -62,6 +62,10 @@ final class Reads {
       if (machine.up()) { // it can crash while another is read
         check(line, machine, current.get(machine), narrows);
       }
+      if (narrows && !run.isAtRest()) { // a read takes time, in which merges go on
+        long now = machines.nowSeconds();
+        run.model.change(state -> state.runBackgroundWork(now));
+      }
     }
     for (Map.Entry<Integer, OpenTransaction> open : List.copyOf(run.transactions.entrySet())) {
       if (run.isFree(open.getKey()) && open.getValue().client.machine.up()) {
