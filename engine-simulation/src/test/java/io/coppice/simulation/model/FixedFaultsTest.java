@@ -122,6 +122,20 @@ class FixedFaultsTest {
         """);
   }
 
+  /** The mutation reached all partitions, whose ids then no longer dropped equal rows. */
+  @Test
+  void aClearInOnePartitionLeavesTheIdsOfOthers() {
+    Search.requirePasses(
+        """
+        replicated tables on 2 machines, seed 8302146
+        a> CREATE TABLE t (k Int32, v Int32, s Int32, a Int32, b Int64, m Nullable(Int32), e Int64 DEFAULT a + 2) ENGINE = ReplicatedMergeTree('/t', '{replica}') PARTITION BY k % 2 ORDER BY k SETTINGS index_granularity = 1
+        b> INSERT INTO t (k, v, s, a) VALUES (27, 5, 2, 2)
+        b> ALTER TABLE t ADD COLUMN n Nullable(Int16)
+        b> ALTER TABLE t CLEAR COLUMN n IN PARTITION 0
+        b> INSERT INTO t (k, v, s, a) VALUES (27, 5, 2, 2), (8, 6, 3, 3)
+        """);
+  }
+
   /** The retry could not give its staged parts the name that an older directory had. */
   @Test
   void aRestoreResumesBesideADirectoryThatAPowerCutBroughtBack() {

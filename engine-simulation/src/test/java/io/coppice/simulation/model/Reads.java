@@ -62,7 +62,7 @@ final class Reads {
       if (machine.up()) { // it can crash while another is read
         check(line, machine, current.get(machine), narrows);
       }
-      if (narrows && !run.isAtRest()) { // a read takes time, in which merges go on
+      if (narrows) { // a read takes time, in which merges go on
         long now = machines.nowSeconds();
         run.model.change(state -> state.runBackgroundWork(now));
       }

@@ -920,7 +920,13 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
             requireColumnsLeft(alteration);
             PartFileRules.check(after, table.directory().nameRules());
             if (rows.isEmpty()) {
-              return new Alters.Change(alteration.create(), alteration.mutation());
+              boolean onlyClears =
+                  !shared.isEmpty()
+                      && shared.stream().allMatch(Alter.ClearElement.class::isInstance);
+              return new Alters.Change(
+                  alteration.create(),
+                  alteration.mutation(),
+                  onlyClears ? namedPartitions(alteration.mutation()) : Optional.empty());
             }
             checkRows(after, rows);
             new AlterPreflight(table).checkMutation(alteration, after, rows);
