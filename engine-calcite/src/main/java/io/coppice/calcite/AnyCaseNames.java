@@ -167,20 +167,33 @@ final class AnyCaseNames extends CalciteCatalogReader {
           .ifPresent(all -> respellColumns(insert.getTargetColumnList(), List.of(all), taken));
     } else if (node instanceof SqlOrderBy ordered) {
       respellColumns(ordered.query, scopes, taken);
-      respellColumns(ordered.orderList, scopesIn(ordered.query, scopes), taken);
+      if (ordered.query instanceof SqlSelect select) {
+        respellIn(select, ordered.orderList, scopes, taken);
+      }
+    } else if (node instanceof SqlSelect select) {
+      sourceQueries(select.getFrom()).forEach(query -> respellColumns(query, scopes, taken));
+      children(node).forEach(child -> respellIn(select, child, scopes, taken));
     } else {
-      List<List<String>> inner = node instanceof SqlSelect ? scopesIn(node, scopes) : scopes;
-      children(node).forEach(child -> respellColumns(child, inner, taken));
+      children(node).forEach(child -> respellColumns(child, scopes, taken));
     }
   }
 
-  /** None, unless the query reads only tables. */
-  private List<List<String>> scopesIn(SqlNode query, List<List<String>> outer) {
-    return (query instanceof SqlSelect select
-            ? columnsOf(select.getFrom())
-            : Optional.<List<String>>empty())
+  /** A query that reads more than tables may see any name, so its names stay as they are. */
+  private void respellIn(
+      SqlSelect query, SqlNode part, List<List<String>> outer, Predicate<SqlIdentifier> taken) {
+    (query.getFrom() == null ? Optional.of(List.<String>of()) : columnsOf(query.getFrom()))
         .map(own -> Stream.concat(Stream.of(own), outer.stream()).toList())
-        .orElse(List.of());
+        .ifPresent(scopes -> respellColumns(part, scopes, taken));
+  }
+
+  /** The subqueries of a FROM that do not see its other sources. */
+  private static Stream<SqlNode> sourceQueries(SqlNode source) {
+    if (source instanceof SqlJoin join) {
+      return Stream.concat(sourceQueries(join.getLeft()), sourceQueries(join.getRight()));
+    } else if (source instanceof SqlCall call && call.getKind() == SqlKind.AS) {
+      return sourceQueries(call.operand(0));
+    }
+    return Stream.ofNullable(source).filter(one -> one.isA(SqlKind.QUERY));
   }
 
   private Optional<List<String>> columnsOf(SqlNode source) {
