@@ -99,7 +99,8 @@ final class CoppiceInsert extends TableModify
     if (target.options().requireValues().orElseGet(() -> RequiredValues.expectedBy(definition))) {
       RequiredValues.check(definition, names);
     }
-    RelNode given = LogicalProject.create(input, List.of(), values, names, Set.of());
+    RelNode given =
+        times.alternatives(LogicalProject.create(input, List.of(), values, names, Set.of()));
     return new CoppiceInsert(
         rows.getCluster().traitSetOf(Convention.NONE), table, catalog, given, columns);
   }

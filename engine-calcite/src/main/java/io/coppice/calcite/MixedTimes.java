@@ -11,11 +11,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TimeZone;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.calcite.config.CalciteConnectionConfig;
 import org.apache.calcite.plan.RelOptCluster;
-import org.apache.calcite.rel.RelHomogeneousShuttle;
+import org.apache.calcite.plan.RelOptUtil;
 import org.apache.calcite.rel.RelNode;
 import org.apache.calcite.rel.core.Aggregate;
 import org.apache.calcite.rel.core.Correlate;
@@ -26,6 +27,7 @@ import org.apache.calcite.rel.core.Project;
 import org.apache.calcite.rel.core.SetOp;
 import org.apache.calcite.rel.core.Sort;
 import org.apache.calcite.rel.core.Uncollect;
+import org.apache.calcite.rel.logical.LogicalAsofJoin;
 import org.apache.calcite.rel.logical.LogicalJoin;
 import org.apache.calcite.rel.logical.LogicalProject;
 import org.apache.calcite.rel.type.RelDataType;
@@ -51,15 +53,15 @@ import org.apache.calcite.sql.type.SqlTypeUtil;
  * origin tells what a TIMESTAMP is. Each expression keeps its type. Nothing may have been pushed
  * into the scans of the plan.
  */
-final class MixedTimes extends RelHomogeneousShuttle {
+final class MixedTimes {
   private static final Set<SqlOperator> WALL_CLOCKS =
       Set.of(
           SqlStdOperatorTable.CURRENT_TIMESTAMP,
           SqlStdOperatorTable.LOCALTIMESTAMP,
           WideTime.TO_WALL);
 
-  private static final Set<SqlKind> COMBINING =
-      Set.of(SqlKind.SEARCH, SqlKind.CASE, SqlKind.COALESCE, SqlKind.MINUS);
+  private static final Set<SqlKind> CHOOSING = Set.of(SqlKind.CASE, SqlKind.COALESCE);
+  private static final Set<SqlKind> COMBINING = Set.of(SqlKind.SEARCH, SqlKind.MINUS);
 
   /** What a value is. Where two kinds meet, the result has the later one. */
   enum Kind {
@@ -99,39 +101,96 @@ final class MixedTimes extends RelHomogeneousShuttle {
             .toZoneId();
   }
 
-  @Override
-  public RelNode visit(RelNode node) {
+  /** Converts wherever the two kinds meet. */
+  RelNode everywhere(RelNode plan) {
+    return converted(plan, true);
+  }
+
+  /** Gives each field times of one kind, and leaves the comparisons and differences as they are. */
+  RelNode alternatives(RelNode plan) {
+    return converted(plan, false);
+  }
+
+  private RelNode converted(RelNode node, boolean comparisons) {
     if (!readsCoppice(node)) {
       return node;
     }
     enter(node);
-    RelNode visited = super.visit(node);
+    List<RelNode> below =
+        node.getInputs().stream().map(one -> converted(one, comparisons)).toList();
+    RelNode visited = below.equals(node.getInputs()) ? node : node.copy(node.getTraitSet(), below);
     if (visited instanceof SetOp) {
       for (int i = 0; i < node.getRowType().getFieldCount(); i++) {
         visited = kind(visited, i) == Kind.INSTANT ? fieldAs(Kind.INSTANT, visited, i) : visited;
       }
     }
     List<RelNode> inputs = visited.getInputs();
-    RelNode mixed =
-        visited.accept(
-            new RexShuttle() {
-              @Override
-              public RexNode visitCall(RexCall written) {
-                RexCall call = (RexCall) super.visitCall(written);
-                if (changesZone(call)) {
-                  return as(kind(call, inputs), call, inputs);
-                }
-                List<Kind> kinds = call.operands.stream().map(one -> kind(one, inputs)).toList();
-                if (!(call.isA(SqlKind.BINARY_COMPARISON) || call.isA(COMBINING))
-                    || !kinds.containsAll(List.of(Kind.WALL, Kind.INSTANT))) {
-                  return call;
-                }
-                return call.isA(SqlKind.SEARCH)
-                    ? RexUtil.expandSearch(rex, null, written).accept(this)
-                    : operandsAs(Kind.INSTANT, written, inputs, this);
-              }
-            });
+    RexShuttle conversion =
+        new RexShuttle() {
+          @Override
+          public RexNode visitCall(RexCall written) {
+            RexCall call = (RexCall) super.visitCall(written);
+            if (changesZone(call)) {
+              return as(kind(call, inputs), call, inputs);
+            }
+            List<Kind> kinds = call.operands.stream().map(one -> kind(one, inputs)).toList();
+            boolean compares = call.isA(SqlKind.BINARY_COMPARISON) || call.isA(COMBINING);
+            if (!(call.isA(CHOOSING) || (comparisons && compares))
+                || !kinds.containsAll(List.of(Kind.WALL, Kind.INSTANT))) {
+              return call;
+            }
+            return call.isA(SqlKind.SEARCH)
+                ? RexUtil.expandSearch(rex, null, written).accept(this)
+                : withOperands(written, one -> as(Kind.INSTANT, one.accept(this), inputs));
+          }
+        };
+    if (visited instanceof LogicalAsofJoin join) {
+      return asofJoin(join, conversion);
+    }
+    RelNode mixed = visited.accept(conversion);
     return visited instanceof LogicalJoin join ? Planning.withPlainKeys(join, (Join) mixed) : mixed;
+  }
+
+  /** Its conditions may compare only fields, so each input computes its side of them. */
+  private RelNode asofJoin(LogicalAsofJoin join, RexShuttle conversion) {
+    List<RexNode> written = new ArrayList<>(RelOptUtil.conjunctions(join.getCondition()));
+    written.add(join.getMatchCondition());
+    List<RexNode> conditions = conversion.visitList(written);
+    if (conditions.equals(written)) {
+      return join;
+    }
+    int leftCount = join.getLeft().getRowType().getFieldCount();
+    int count = join.getRowType().getFieldCount();
+    int added = conditions.size();
+    List<RexNode> left = new ArrayList<>(rex.identityProjects(join.getLeft().getRowType()));
+    List<RexNode> right = new ArrayList<>(rex.identityProjects(join.getRight().getRowType()));
+    UnaryOperator<RexNode> asField =
+        side -> {
+          if (RelOptUtil.InputFinder.bits(side).length() <= leftCount) {
+            left.add(side);
+            return rex.makeInputRef(side.getType(), left.size() - 1);
+          }
+          right.add(RexUtil.shift(side, -leftCount));
+          return rex.makeInputRef(side.getType(), leftCount + added + right.size() - 1);
+        };
+    List<RexNode> plain =
+        conditions.stream().map(one -> withOperands((RexCall) one, asField)).toList();
+    RelNode joined =
+        join.copy(
+            join.getTraitSet(),
+            RexUtil.composeConjunction(rex, plain.subList(0, added - 1)),
+            plain.get(added - 1),
+            project(join.getLeft(), left),
+            project(join.getRight(), right));
+    List<RexInputRef> own =
+        IntStream.range(0, count)
+            .mapToObj(i -> rex.makeInputRef(joined, i < leftCount ? i : i + added))
+            .toList();
+    return LogicalProject.create(joined, List.of(), own, join.getRowType(), Set.of());
+  }
+
+  private static RelNode project(RelNode input, List<RexNode> values) {
+    return LogicalProject.create(input, List.of(), values, (List<String>) null, Set.of());
   }
 
   /**
@@ -178,10 +237,8 @@ final class MixedTimes extends RelHomogeneousShuttle {
     node.getVariablesSet().forEach(id -> outerRows.put(id, node.getInput(0)));
   }
 
-  private RexNode operandsAs(Kind wanted, RexCall call, List<RelNode> inputs, RexShuttle first) {
-    return call.clone(
-        call.getType(),
-        call.operands.stream().map(one -> as(wanted, one.accept(first), inputs)).toList());
+  private static RexNode withOperands(RexCall call, UnaryOperator<RexNode> change) {
+    return call.clone(call.getType(), call.operands.stream().map(change).toList());
   }
 
   /** Converts a field where it is computed, and so in each input of a UNION by itself. */
@@ -210,12 +267,20 @@ final class MixedTimes extends RelHomogeneousShuttle {
 
   /** A timestamp as one of some kind. Any other expression stays as it is. */
   RexNode as(Kind wanted, RexNode time, List<RelNode> inputs) {
-    Kind kind = kind(time, inputs);
+    return as(wanted, time, Kind.OPEN, inputs);
+  }
+
+  /**
+   * @param beside the kind that a constant is taken for
+   */
+  private RexNode as(Kind wanted, RexNode time, Kind beside, List<RelNode> inputs) {
+    Kind own = kind(time, inputs);
+    Kind kind = own == Kind.OPEN && !RexUtil.isNull(time) ? beside : own;
     if (wanted == Kind.OPEN || kind == Kind.OPEN || !WideTime.isTimestamp(time.getType())) {
       return time;
     }
-    if (time.isA(SqlKind.CASE) || time.isA(SqlKind.COALESCE)) {
-      return operandsAs(wanted, (RexCall) time, inputs, new RexShuttle());
+    if (time.isA(CHOOSING)) {
+      return withOperands((RexCall) time, one -> as(wanted, one, kind, inputs));
     }
     RexNode source = beforeChangeOfZone(time);
     Kind given = kind(source, inputs);

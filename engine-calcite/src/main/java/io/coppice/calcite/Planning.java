@@ -53,7 +53,7 @@ final class Planning {
           Programs.decorrelate(),
           Programs.measure(METADATA),
           (planner, plan, traits, materializations, lattices) ->
-              plan.accept(new MixedTimes(plan.getCluster())),
+              new MixedTimes(plan.getCluster()).everywhere(plan),
           Planning::factorDisjunctions,
           rewrite(FILTERS_DOWN),
           Programs.of(

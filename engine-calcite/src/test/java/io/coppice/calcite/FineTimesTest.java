@@ -140,6 +140,8 @@ class FineTimesTest {
         "SELECT id FROM (SELECT id, max(ts) OVER (ORDER BY id) AS p, ts FROM t) u WHERE p = ts ORDER BY id",
         "SELECT id, count(ts) OVER (PARTITION BY ts) FROM t ORDER BY id",
         "SELECT arg_max(id, ts), arg_min(id, ts) FROM t WHERE id IN (2, 3, 4)",
+        "SELECT t.id, m.id FROM t, moments m WHERE t.id < 6 AND COALESCE(ts, TIMESTAMP '2026-01-05 00:00:00.000001') = tz ORDER BY 1, 2",
+        "SELECT count(*) FROM (SELECT COALESCE(ts, TIMESTAMP '2026-01-05 00:00:00') FROM t UNION SELECT tz FROM moments) u",
         "SELECT count(DISTINCT ts), count(ts) FROM t",
         "SELECT a.id, b.id FROM t a LEFT JOIN t b ON a.ts = b.ts ORDER BY 1, 2",
         "SELECT id FROM t WHERE ts IN (SELECT ts FROM t WHERE id = 2) ORDER BY id",
@@ -228,6 +230,10 @@ class FineTimesTest {
         "SELECT id FROM nested WHERE a[1] > a[2] AND CARDINALITY(a) = 2; 1",
         "SELECT id FROM nested WHERE m['k'][1] > TIMESTAMP '2026-01-05 00:00:00'; 1",
         "SELECT y.id FROM (SELECT 1 AS k, ts FROM t WHERE id = 2) x ASOF JOIN (SELECT 1 AS k, id, ts FROM t) y MATCH_CONDITION x.ts > y.ts ON x.k = y.k; 3",
+        "SELECT y.id FROM (SELECT 1 AS k, ts FROM t WHERE id = 2) x ASOF JOIN (SELECT 1 AS k, id, tz FROM moments) y MATCH_CONDITION x.ts > y.tz ON x.k = y.k; 3",
+        "SELECT y.id FROM (SELECT 1 AS k, tz FROM moments WHERE id = 4) x ASOF JOIN (SELECT 1 AS k, id, ts FROM t) y MATCH_CONDITION y.ts > x.tz ON x.k = y.k; 3",
+        "SELECT y.id FROM (SELECT 1 AS k, zoned FROM forms WHERE id = 2) x ASOF JOIN (SELECT 1 AS k, id, tz FROM moments) y MATCH_CONDITION x.zoned > y.tz ON x.k = y.k; 3",
+        "SELECT m.id, EXTRACT(HOUR FROM ts) FROM t LEFT ASOF JOIN moments m MATCH_CONDITION t.id >= m.id ON ts = tz WHERE t.id IN (3, 7) ORDER BY t.id; 3|0 null|2",
         "SELECT m FROM nested ORDER BY id; {k=[1767571200000]} {}"
       })
   void calcitesOwnFormsUseTheDigits(String sql, String values) throws Exception {
@@ -290,6 +296,26 @@ class FineTimesTest {
                   "SELECT count(*) FROM clocks WHERE tz < CURRENT_TIMESTAMP + INTERVAL '2' HOUR AND zoned < LOCALTIMESTAMP + INTERVAL '2' HOUR"))
           .containsExactly("8");
     }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void anInsertConvertsEachAlternativeOfAValue(Way way) throws Exception {
+    standard(
+        "CREATE OR REPLACE TABLE mixed (id INTEGER, wall TIMESTAMP(3), tz TIMESTAMP(3) WITH TIME ZONE)");
+    standard("INSERT INTO mixed SELECT id, ts, ts FROM whole");
+    try (Connection calcite = connect(way, FineTimes.EXACT)) {
+      for (String query :
+          List.of(
+              "SELECT 6, COALESCE(tz, TIMESTAMP '2026-01-05 08:00:00'), COALESCE(wall, TIMESTAMP '2026-01-05 00:00:00') FROM mixed WHERE id = 5",
+              "SELECT 7, x, x FROM (SELECT wall AS x FROM mixed WHERE id < 6 UNION SELECT tz FROM mixed WHERE id < 6) WHERE x IS NOT NULL",
+              "SELECT 8, x, x FROM (SELECT CASE WHEN id = 4 THEN wall ELSE tz END AS x FROM mixed WHERE id < 6) GROUP BY x HAVING count(x) > 0")) {
+        update(calcite, "INSERT INTO mixed " + query);
+      }
+    }
+    assertThat(standard("SELECT wall, tz FROM mixed WHERE id > 5"))
+        .hasSize(3)
+        .containsOnly("2026-01-05T00:00|2026-01-05T08:00:00Z");
   }
 
   @Test
