@@ -2,10 +2,13 @@ package io.coppice.spark;
 
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.type.TypeKind;
 import io.coppice.parts.table.ColumnDefinition;
 import java.math.BigDecimal;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.spark.sql.connector.catalog.ColumnDefaultValue;
@@ -35,10 +38,12 @@ final class Defaults {
   /** Empty without a default. One that Spark cannot compute fails the INSERT that needs it. */
   static Optional<ColumnDefaultValue> of(ColumnDefinition column) {
     DataType type = SparkTypes.of(column.type());
+    // A setting of the session can make TIMESTAMP the name of the other type.
+    String name = type.equals(DataTypes.TimestampType) ? "TIMESTAMP_LTZ" : type.sql();
     return column
         .expression()
         .map(expression -> sql(expression, column, type).orElseGet(() -> refusal(column)))
-        .map(sql -> "CAST(" + sql + " AS " + type.sql() + ")")
+        .map(sql -> "CAST(" + sql + " AS " + name + ")")
         .map(sql -> new ColumnDefaultValue(sql, new LiteralValue<>(null, type)));
   }
 
@@ -69,10 +74,11 @@ final class Defaults {
     } else if (value instanceof Literal literal) {
       return number(literal.text(), type);
     }
-    // Spark's days are those of its session.
+    // Spark's days are those of its session, and an instant that names no zone is in UTC.
     boolean ownZone = stored.isInstant() && !stored.isWithoutZone() && stored.zone().isPresent();
     if (TODAY.contains(value.text()) && TIMES.contains(type) && !ownZone) {
-      return Optional.of("current_date()");
+      return Optional.of(
+          type.equals(DataTypes.TimestampType) ? now(TimeUnit.DAYS.toMicros(1)) : "current_date()");
     }
     Matcher now = NOW.matcher(value.text());
     if (!now.matches() || !TIMES.contains(type)) {
@@ -81,20 +87,29 @@ final class Defaults {
     String named = now.group(2) != null ? now.group(2) : now.group(3);
     int digits = now.group(1) != null ? 0 : named == null ? 3 : Integer.parseInt(named);
     digits = type.equals(DataTypes.DateType) ? 0 : Math.min(digits, stored.scale());
-    long step = BigDecimal.TEN.pow(SparkTypes.MICROS_SCALE - digits).longValue();
-    return Optional.of(
-        "timestamp_micros(unix_micros(current_timestamp()) DIV " + step + " * " + step + ")");
+    return Optional.of(now(BigDecimal.TEN.pow(SparkTypes.MICROS_SCALE - digits).longValue()));
+  }
+
+  /** The present time, cut to a multiple of some microseconds. */
+  private static String now(long step) {
+    return "timestamp_micros(unix_micros(current_timestamp()) DIV " + step + " * " + step + ")";
   }
 
   private static Optional<String> text(
       String text, io.coppice.language.type.DataType stored, DataType type) {
     if (type.equals(DataTypes.StringType)) {
-      return Optional.of(quoted(text));
+      // These two types would read it as JSON.
+      boolean parsed = stored.kind() == TypeKind.DYNAMIC || stored.kind() == TypeKind.VARIANT;
+      return Optional.of(quoted(text))
+          .filter(any -> !parsed && StandardCharsets.UTF_8.newEncoder().canEncode(text));
     }
     if (TIMES.contains(type) && text.matches("[0-9]{4}(-[0-9]{2}){2}( [0-9:.]+)?")) {
-      Optional<String> zone = stored.zone().filter(any -> type.equals(DataTypes.TimestampType));
       String time = text.contains(" ") ? text : text + " 00:00:00";
-      return Optional.of(quoted(zone.map(name -> time + " " + name).orElse(text)));
+      return Optional.of(
+          quoted(
+              type.equals(DataTypes.TimestampType)
+                  ? time + " " + stored.zone().orElse("UTC")
+                  : text));
     }
     return number(text, type);
   }

@@ -222,6 +222,32 @@ class SparkRulesTest {
         .containsExactly("2|1|1|1|1");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"TIMESTAMP_LTZ", "TIMESTAMP_NTZ"})
+  void theInstantOfADefaultDoesNotDependOnSparksSession(String timestampType) throws IOException {
+    Sql.run(
+        data,
+        """
+        CREATE TABLE e (id Int32, plain DateTime DEFAULT '2020-01-02 10:00:00',
+          zoned DateTime('Asia/Tokyo') DEFAULT '2020-01-02', midnight DateTime DEFAULT today())
+        ENGINE = MergeTree ORDER BY id
+        """,
+        "INSERT INTO e (id) VALUES (1)");
+    SparkSession spark = withCatalog();
+    spark.conf().set("spark.sql.timestampType", timestampType);
+    spark.sql("INSERT INTO e (id) VALUES (2)");
+    assertThat(Sql.run(data, "SELECT count() FROM e GROUP BY plain, zoned, toHour(midnight)"))
+        .containsExactly("2");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"Dynamic DEFAULT '12'", "String DEFAULT '\\xff'"})
+  void aTextThatSparkWouldChangeIsNoDefaultForIt(String column) throws IOException {
+    Sql.run(data, "CREATE TABLE e (id Int32, x " + column + ") ENGINE = MergeTree ORDER BY id");
+    assertThatThrownBy(() -> withCatalog().sql("INSERT INTO e (id) VALUES (1)"))
+        .hasStackTraceContaining("Spark cannot compute the default of column x");
+  }
+
   @Test
   void aDefaultThatSparkCannotComputeIsNeverReplacedByNull() throws IOException {
     Sql.run(
@@ -236,5 +262,9 @@ class SparkRulesTest {
     assertThat(lines(spark.sql("SELECT * FROM spark_catalog.default.copied")))
         .containsExactlyInAnyOrder("2|null", "3|6");
     spark.sql("DROP TABLE spark_catalog.default.copied");
+    spark.sql("USE spark_catalog.default");
+    spark.table("shop.default.e").write().saveAsTable("copied");
+    assertThat(lines(spark.table("copied"))).containsExactlyInAnyOrder("2|null", "3|6");
+    spark.sql("DROP TABLE copied");
   }
 }
