@@ -2,6 +2,7 @@ package io.coppice.spark;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.error.EngineException;
 import io.coppice.base.seed.Seeds;
 import io.coppice.calcite.CoppiceSchema;
 import io.coppice.calcite.FineTimes;
@@ -69,7 +70,13 @@ class AdaptersPropertyTest {
     long seed = first;
     for (; (seed < first + count || System.nanoTime() < end) && wrong.size() < 30; seed++) {
       Path data = directory.resolve(Long.toString(seed));
-      new Trial(seed, data).run();
+      int known = wrong.size();
+      try {
+        new Trial(seed, data).run();
+      } catch (EngineException | SQLException e) {
+        wrong.add("seed " + seed + ": " + e);
+      }
+      wrong.subList(known, wrong.size()).forEach(System.out::println);
       Staging.delete(data);
     }
     System.out.println("AdaptersPropertyTest: up to seed " + (seed - 1) + ", answers " + answered);

@@ -82,7 +82,7 @@ record DrawnTable(List<DrawnColumn> columns, boolean finalRows, List<String> scr
             + (random.nextBoolean() ? " PARTITION BY k % 2" : "")
             + (keyed ? " ORDER BY (a0, k)" : " ORDER BY k")
             + " SETTINGS allow_nullable_key = 1, enable_block_number_column = 1, enable_block_offset_column = 1"
-            + ", index_granularity = "
+            + ", allow_dimensions_outside_sorting_key = 1, index_granularity = "
             + (1 + random.nextInt(8))
             + (random.nextBoolean() ? ", min_bytes_for_wide_part = 0" : ""));
     for (String copy : copies) {
