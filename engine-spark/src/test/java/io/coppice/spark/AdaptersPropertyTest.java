@@ -217,9 +217,7 @@ class AdaptersPropertyTest {
               sql,
               millis,
               false,
-              () ->
-                  meanings(
-                      all, calcite.rows(sql, List.of()), new Meanings(ChronoUnit.MILLIS, true)));
+              () -> meanings(all, calcite.rows(sql, List.of()), Meanings.OF_CALCITE));
         }
       }
     }

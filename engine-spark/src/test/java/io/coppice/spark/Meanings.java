@@ -19,14 +19,22 @@ import org.apache.spark.unsafe.types.UTF8String;
  *
  * @param finest the unit to which times are cut
  * @param jsonTexts whether documents come as their texts, as they do from an adapter
+ * @param rawTuples whether a tuple of several types has Coppice's own values, as in Calcite
  */
-record Meanings(ChronoUnit finest, boolean jsonTexts) {
+record Meanings(ChronoUnit finest, boolean jsonTexts, boolean rawTuples) {
+  static final Meanings OF_CALCITE = new Meanings(ChronoUnit.MILLIS, true, true);
+
+  Meanings(ChronoUnit finest, boolean jsonTexts) {
+    this(finest, jsonTexts, false);
+  }
 
   String of(DataType declared, Object value) {
     DataType type = declared.bare();
     List<DataType> inner = type.children();
     if (value == null) {
       return "null";
+    } else if (rawTuples && type.isTuple() && inner.stream().distinct().count() > 1) {
+      return new Meanings(finest, false).of(type, value);
     } else if (type.isMap()) {
       return ((Map<?, ?>) value)
           .entrySet().stream()

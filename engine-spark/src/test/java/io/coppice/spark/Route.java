@@ -12,6 +12,7 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Timestamp;
+import java.sql.Types;
 import java.time.LocalDate;
 import java.time.ZoneId;
 import java.util.ArrayList;
@@ -132,8 +133,11 @@ interface Route extends AutoCloseable {
 
     private static Object value(ResultSet result, int column) throws SQLException {
       Object value = result.getObject(column);
-      if (value instanceof Timestamp) {
-        return result.getTimestamp(column, utc()).getTime();
+      if (value instanceof Timestamp time) {
+        // Avatica makes a Timestamp in the JVM's zone, which moves the hour that this zone skips.
+        return result.getMetaData().getColumnType(column) == Types.TIMESTAMP
+            ? result.getLong(column)
+            : time.getTime();
       } else if (value instanceof java.sql.Date) {
         return LocalDate.parse(result.getString(column));
       }
