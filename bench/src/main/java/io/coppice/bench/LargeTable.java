@@ -1,6 +1,7 @@
 package io.coppice.bench;
 
 import io.coppice.bench.Workload.Query;
+import io.coppice.bench.size.ResidentMemory;
 import io.coppice.bench.size.Sql;
 import io.coppice.fixtures.peer.ChdbPeer;
 import java.io.IOException;

@@ -4,7 +4,6 @@ import io.coppice.base.check.Check;
 import io.coppice.bench.BenchData;
 import io.coppice.bench.BenchOptions;
 import io.coppice.bench.Figures;
-import io.coppice.bench.ResidentMemory;
 import io.coppice.bench.ServerProcess;
 import io.coppice.coordination.zookeeper.EmbeddedZooKeeper;
 import io.coppice.fixtures.peer.ChdbPeer;

@@ -3,7 +3,6 @@ package io.coppice.bench.size;
 import io.coppice.base.check.Check;
 import io.coppice.bench.BenchData;
 import io.coppice.bench.BenchOptions;
-import io.coppice.bench.ResidentMemory;
 import io.coppice.bench.ServerProcess;
 import io.coppice.fixtures.peer.ChdbPeer;
 import java.io.IOException;

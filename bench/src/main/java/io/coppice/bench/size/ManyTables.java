@@ -5,7 +5,6 @@ import io.coppice.base.time.TimeSource;
 import io.coppice.bench.BenchData;
 import io.coppice.bench.BenchOptions;
 import io.coppice.bench.Replicas;
-import io.coppice.bench.ResidentMemory;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;

@@ -1,7 +1,7 @@
 package io.coppice.bench.soak;
 
-import io.coppice.bench.ResidentMemory;
 import io.coppice.bench.size.LiveHeap;
+import io.coppice.bench.size.ResidentMemory;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;

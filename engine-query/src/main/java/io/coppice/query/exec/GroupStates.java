@@ -1,6 +1,7 @@
 package io.coppice.query.exec;
 
 import io.coppice.base.check.Threshold;
+import io.coppice.expression.keys.KeptGroups;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;

@@ -1,4 +1,4 @@
-package io.coppice.bench;
+package io.coppice.bench.size;
 
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,4 +1,4 @@
-package io.coppice.query.exec;
+package io.coppice.expression.keys;
 
 import io.coppice.base.bytes.Heap;
 import java.util.Arrays;
@@ -9,17 +9,17 @@ import java.util.function.UnaryOperator;
  * the present run has, and their numbers in the states that take each run. Confined to one thread
  * at a time.
  */
-final class KeptGroups {
+public final class KeptGroups {
   /** 1 for each group with a row in the present run. */
   private byte[] used = new byte[0];
 
   /** For each group, one more than its number in {@link #target}; 0 if that is not known. */
   private int[] numbers = new int[0];
 
-  private GroupStates target;
+  private Object target;
 
   /** Notes the groups of some rows. */
-  void use(int[] groups, int rows, int groupCount) {
+  public void use(int[] groups, int rows, int groupCount) {
     if (used.length < groupCount) {
       used = Heap.copyOf(used, groupCount + groupCount / 2);
       numbers = Heap.copyOf(numbers, used.length);
@@ -31,7 +31,7 @@ final class KeptGroups {
   }
 
   /** How many groups the present run has. */
-  int usedCount() {
+  public int usedCount() {
     int count = 0;
     for (byte one : used) {
       count += one;
@@ -44,7 +44,7 @@ final class KeptGroups {
    *
    * @param lookup finds or adds some ascending groups there, and gives their numbers
    */
-  int[] numbersIn(GroupStates states, int groupCount, UnaryOperator<int[]> lookup) {
+  public int[] numbersIn(Object states, int groupCount, UnaryOperator<int[]> lookup) {
     if (!states.equals(target)) {
       target = states;
       Arrays.fill(numbers, 0);
@@ -69,11 +69,11 @@ final class KeptGroups {
   }
 
   /** Begins another run. */
-  void clear() {
+  public void clear() {
     Arrays.fill(used, (byte) 0);
   }
 
-  long heapBytes() {
+  public long heapBytes() {
     return used.length * (1L + Integer.BYTES);
   }
 }
