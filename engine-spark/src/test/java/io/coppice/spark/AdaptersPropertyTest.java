@@ -2,7 +2,6 @@ package io.coppice.spark;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.coppice.base.error.EngineException;
 import io.coppice.base.seed.Seeds;
 import io.coppice.calcite.CoppiceSchema;
 import io.coppice.calcite.FineTimes;
@@ -73,7 +72,7 @@ class AdaptersPropertyTest {
       int known = wrong.size();
       try {
         new Trial(seed, data).run();
-      } catch (EngineException | SQLException e) {
+      } catch (RuntimeException | SQLException e) {
         wrong.add("seed " + seed + ": " + e);
       }
       wrong.subList(known, wrong.size()).forEach(System.out::println);

@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 final class KeyRows {
   static final KeyRows NONE = new KeyRows(Set.of(List.of()));
 
-  private static final int MAX_STATES = 800;
+  private static final int MAX_STATES = 3200;
 
   /** A change of one row, which gives each result that is allowed. */
   interface RowChange extends Function<Row, List<Row>> {}

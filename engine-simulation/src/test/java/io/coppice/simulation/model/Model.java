@@ -18,7 +18,7 @@ import java.util.stream.Stream;
  * does its work. A statement without an answer adds states, and reads take them away.
  */
 final class Model {
-  private static final int MAX_STATES = 200;
+  private static final int MAX_STATES = 800;
 
   private List<State> states = List.of(new State());
 
