@@ -151,7 +151,7 @@ public final class ValueSet implements QueryBody {
     return this;
   }
 
-  /** Lets at most so many ranges cover it, before it is used. With 0, indexes ignore it. */
+  /** Lets at most so many ranges cover it, one at least, before it is used. */
   @Internal
   public void limitRanges(long count) {
     maxRanges = count;
@@ -355,9 +355,7 @@ public final class ValueSet implements QueryBody {
   public Optional<Expression> covering(Expression subject, ExpressionCompiler compiler) {
     boolean tuple = type.isTuple();
     List<Expression> sides = tuple ? subject.keyElements() : List.of(subject);
-    if (hasSpilled()
-        || maxRanges == 0
-        || sides.size() != (type instanceof TupleType of ? of.elements().size() : 1)) {
+    if (hasSpilled() || sides.size() != (type instanceof TupleType of ? of.elements().size() : 1)) {
       return Optional.empty();
     }
     List<Expression> conditions = new ArrayList<>();

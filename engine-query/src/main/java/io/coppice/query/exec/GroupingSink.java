@@ -82,6 +82,7 @@ final class GroupingSink extends RunSink {
     if (states.grouping().keyed() && states.count() > 0) {
       long grownBytes = states.sizeBytes() - reportedBytes;
       reportedBytes += grownBytes;
+      // Counting the used groups takes a pass over them, so their upper bound is judged first.
       if (owner.isTooLarge(states, grownBytes)
           || (trial.failsAfterPiece(states.count(), states.rowCount())
               && trial.failsAfterPiece(states.usedCount(), states.rowCount()))) {
