@@ -53,6 +53,7 @@
               <skip>false</skip>
               <includes>
                 <include>io/coppice/base/check/SmallThresholds*.class</include>
+                <include>io/coppice/base/manual/*.class</include>
                 <include>io/coppice/base/seed/Fixed*.class</include>
                 <include>io/coppice/base/seed/Seeds.class</include>
                 <include>io/coppice/base/seed/package-info.class</include>

@@ -29,8 +29,8 @@ class ManualExamplesTest {
   /** Generated pages, and those that describe the code, its tests or its history. */
   private static final Pattern NOT_ABOUT_USE =
       Pattern.compile(
-          "docs/(reference/(functions|records|settings|unsupported-settings)|testing/.*|development/.*"
-              + "|operations/(upgrading|data-warnings)|ARCHITECTURE)\\.md|CONTRIBUTING\\.md");
+          "docs/(reference/(errors|functions|records|settings|unsupported-settings)|testing/.*"
+              + "|development/.*|releases/.*|operations/(upgrading|data-warnings)|ARCHITECTURE)\\.md|CONTRIBUTING\\.md");
 
   @TempDir Path directory;
 

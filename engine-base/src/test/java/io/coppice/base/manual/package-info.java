@@ -1,0 +1,5 @@
+/**
+ * Compiles the Java examples of the manual. The tests of other modules get this package through
+ * this module's test jar.
+ */
+package io.coppice.base.manual;
