@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 /** Each class that deletes files or objects is in the manual's list, or known to delete no data. */
 class DeletionsTest {
-  private static final String PAGE = "docs/operations/deletions.md";
+  private static final String PAGE = "docs/development/server-internals.md";
   private static final Pattern DELETION =
       Pattern.compile(
           "(\\w*Disk|\\w+Store|Files?|S3\\w+|BucketFiles)\\.delete\\w*|PartSet\\.dropDetached");
@@ -56,7 +56,7 @@ class DeletionsTest {
     deleting.removeAll(List.of(HARMLESS.split("\\s+")));
     deleting.removeIf(name -> page.contains("`" + name + "`"));
     assertThat(String.join(" ", deleting))
-        .as("say in %s what these classes check first, or add them to HARMLESS", PAGE)
+        .as("list these classes in %s, or add them to HARMLESS", PAGE)
         .isEmpty();
   }
 }
