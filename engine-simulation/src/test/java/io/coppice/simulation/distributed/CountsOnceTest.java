@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The table "Delivery guarantees" of docs/cluster/distributed.md, for every way of sending. */
+/** The table of shards in docs/reference/deduplication.md, for every way of sending. */
 @Tag("simulation")
 @Tag("extended")
 class CountsOnceTest {
