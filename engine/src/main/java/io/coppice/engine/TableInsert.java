@@ -693,7 +693,9 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
     for (long block : wholeBlocks) {
       List<Integer> places = places(block, Optional.empty()).boxed().toList();
       List<PartIds> own = places.stream().map(given::get).toList();
-      if (!views().orElseThrow().repeatsWhole(block)) {
+      // A view that had the whole block may have got another query since.
+      if (!views().orElseThrow().repeatsWhole(block)
+          && !(earlier.hasAlias() && commit.earlier(own).hasAlias())) {
         continue;
       }
       List<Long> offsets = places.stream().map(i -> aliasOffset(written.get(i))).toList();

@@ -34,6 +34,13 @@ public record EarlierAttempts(
     return notes.values().stream().flatMap(Optional::stream).anyMatch(BlockNote::whole);
   }
 
+  /** Whether the targets of views know a whole block by the aliases of its parts. */
+  public boolean hasAlias() {
+    return notes.values().stream()
+        .flatMap(Optional::stream)
+        .anyMatch(note -> note.whole() && note.alias().isPresent());
+  }
+
   /**
    * Whether views have got each partition of a block by itself. The table has all its parts, or
    * some from an earlier attempt.

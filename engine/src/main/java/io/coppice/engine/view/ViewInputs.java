@@ -181,6 +181,9 @@ final class ViewInputs {
       if (feeding == Feeding.DIRECT
           && (source.hasEmptyParts() ? earlier().wasWhole() : earlier().hasRows())) {
         former = Optional.of(wholeToken(token));
+        if (earlier().wasWhole()) {
+          source.noteWhole(block.number()); // so a part that replaces a dropped one has its alias
+        }
       }
     }
     List<Input> inputs = new ArrayList<>();
