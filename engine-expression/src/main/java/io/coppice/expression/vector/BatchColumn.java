@@ -11,6 +11,7 @@ import io.coppice.parts.expression.Values;
 import io.coppice.parts.table.ArrowMapping;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.apache.arrow.vector.BaseFixedWidthVector;
 import org.apache.arrow.vector.BaseVariableWidthVector;
 import org.apache.arrow.vector.FieldVector;
@@ -18,9 +19,10 @@ import org.apache.arrow.vector.NullVector;
 
 /**
  * One column of a batch, as operators hand it on. It has the form in which it was made: flat or
- * constant {@link Values}, {@link CodedValues}, an Arrow vector, or a {@link Selection} of another
- * column's rows. Any other form is made when it is first asked for, in the {@link BatchMemory} of
- * the column's maker. So a row that no later operator reads is never copied.
+ * constant {@link Values}, {@link CodedValues}, an Arrow vector, {@link Deferred} values, or a
+ * {@link Selection} of another column's rows. Any other form is made when it is first asked for, in
+ * the {@link BatchMemory} of the column's maker. So a row that no later operator reads is never
+ * copied.
  *
  * <p>Valid until that memory is released. Confined to one thread.
  */
@@ -50,6 +52,25 @@ public final class BatchColumn {
   /** Null unless the values are those of a flat compact column. */
   private CompactColumn kept;
 
+  /** Null unless the values are computed when they are first read. */
+  private Deferred deferred;
+
+  /** Computes the values of a column, of which perhaps few or none are ever read. */
+  public interface Deferred {
+    /** All rows. It is called once at most. */
+    Values all();
+
+    /** Some rows; empty if they should be picked from all. */
+    default Optional<Values> only(Selection rows) {
+      return Optional.empty();
+    }
+
+    /** About the size of a row. */
+    default double rowBytes() {
+      return Long.BYTES;
+    }
+  }
+
   private BatchColumn(DataType type, int rows, BatchMemory memory) {
     this.type = type;
     this.rows = rows;
@@ -66,6 +87,12 @@ public final class BatchColumn {
   public static BatchColumn of(CodedValues values, DataType type, BatchMemory memory) {
     BatchColumn column = new BatchColumn(type, values.codes().size(), memory);
     column.coded = values;
+    return column;
+  }
+
+  public static BatchColumn deferred(Deferred values, DataType type, int rows, BatchMemory memory) {
+    BatchColumn column = new BatchColumn(type, rows, memory);
+    column.deferred = values;
     return column;
   }
 
@@ -178,6 +205,13 @@ public final class BatchColumn {
       selection = memory.lendingTo(() -> selection.behind(first));
       source = source.source;
     }
+    if (source.deferred != null && source.values == null) {
+      Optional<Values> some = source.memory.lendingTo(() -> source.deferred.only(selection));
+      if (some.isPresent()) {
+        source = source.part(some.get(), source.type, rows);
+        selection = Selection.range(0, rows);
+      }
+    }
   }
 
   /** The column as a dictionary and codes; null if it is not held so. */
@@ -213,6 +247,9 @@ public final class BatchColumn {
   }
 
   private Values makeValues(DataType as) {
+    if (deferred != null) {
+      return deferred.all();
+    }
     if (coded() != null) {
       return coded.decode();
     }
@@ -306,6 +343,9 @@ public final class BatchColumn {
     }
     if (source != null) {
       return source.rowBytes();
+    }
+    if (deferred != null && values == null) {
+      return deferred.rowBytes();
     }
     Values held = values != null ? values : coded.dictionary();
     return (double) ValueSizes.ofContent(held) / Math.max(1, held.size());
@@ -415,7 +455,10 @@ public final class BatchColumn {
 
   /** Strings that are coded or selected go into the vector without a copy between. */
   private void appendValues(FieldVector to, int at) {
-    if (values == null && rows > 0 && to instanceof BaseVariableWidthVector strings) {
+    if (values == null
+        && deferred == null
+        && rows > 0
+        && to instanceof BaseVariableWidthVector strings) {
       if (coded() == null) {
         shorten();
       }

@@ -175,6 +175,11 @@ public abstract class Aggregator implements AutoCloseable {
     return !ordered();
   }
 
+  /** Whether a state gives the same result after it is merged into an empty one. */
+  boolean mergesExactly() {
+    return !ordered();
+  }
+
   /**
    * Whether rows that are left out cost it no branch, so that nothing is gained by removing them.
    */

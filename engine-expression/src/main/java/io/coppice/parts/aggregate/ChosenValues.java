@@ -275,6 +275,11 @@ final class ChosenValues extends Aggregator {
   }
 
   @Override
+  boolean mergesExactly() {
+    return true;
+  }
+
+  @Override
   void absorb(Aggregator other, int[] groups) {
     ChosenValues theirs = (ChosenValues) other;
     int[] from =

@@ -88,6 +88,11 @@ final class GroupArrays extends Aggregator {
   }
 
   @Override
+  boolean mergesExactly() {
+    return true;
+  }
+
+  @Override
   void absorb(Aggregator other, int[] groups) {
     GroupArrays theirs = (GroupArrays) other;
     int count = admit(theirs.mapped(groups), theirs.used);

@@ -30,7 +30,10 @@ final class LongExtremes extends BlockAggregator {
   private final long order;
 
   private long[] least = new long[0];
+
+  /** Tells a key of {@link Long#MAX_VALUE} from none; see {@link #hasValue}. */
   private boolean[] seen = new boolean[0];
+
   private final long[] values = new long[NumberVectors.BLOCK];
 
   /** The column of the present block, and the block's first row. */
@@ -67,7 +70,7 @@ final class LongExtremes extends BlockAggregator {
   void addRun(int group, int from, int to) {
     long best = least[group];
     Bounds bounds = numbers.knownBounds();
-    if (seen[group] && isOrdered(bounds) && best <= leastKey(bounds)) {
+    if (hasValue(group) && isOrdered(bounds) && best <= leastKey(bounds)) {
       return; // no value of the column is better
     }
     bounds = NumberFolds.bounds(numbers, start + from, start + to);
@@ -95,20 +98,32 @@ final class LongExtremes extends BlockAggregator {
   @Override
   void addEach(int[] groups, int first, int from, int to) {
     long[] keys = least;
-    boolean[] any = seen;
     long flip = order;
     numbers.read(start + from, values, to - from);
     for (int i = 0; i < to - from; i++) {
       int group = groups[first + from + i];
       if (group >= 0) {
-        keys[group] = Math.min(keys[group], values[i] ^ flip);
-        any[group] = true;
+        long key = values[i] ^ flip;
+        keys[group] = lesser(keys[group], key);
+        if (key == Long.MAX_VALUE) {
+          seen[group] = true;
+        }
       }
     }
   }
 
+  /** Without a branch, which the processor would often mispredict while groups have few rows. */
+  private static long lesser(long a, long b) {
+    long difference = b - a;
+    return a + (difference & (difference ^ ((a ^ b) & (difference ^ b))) >> 63);
+  }
+
+  private boolean hasValue(int group) {
+    return least[group] != Long.MAX_VALUE || seen[group];
+  }
+
   private void take(int group, long value) {
-    least[group] = Math.min(least[group], value ^ order);
+    least[group] = lesser(least[group], value ^ order);
     seen[group] = true;
   }
 
@@ -116,7 +131,7 @@ final class LongExtremes extends BlockAggregator {
   void absorb(Aggregator other, int[] groups) {
     LongExtremes theirs = (LongExtremes) other;
     for (int i = 0; i < groups.length; i++) {
-      if (groups[i] >= 0 && theirs.seen[i]) {
+      if (groups[i] >= 0 && theirs.hasValue(i)) {
         take(groups[i], theirs.least[i] ^ order);
       }
     }
@@ -124,8 +139,8 @@ final class LongExtremes extends BlockAggregator {
 
   @Override
   void save(int group, ByteWriter to) {
-    to.u8(seen[group] ? 1 : 0);
-    if (seen[group]) {
+    to.u8(hasValue(group) ? 1 : 0);
+    if (hasValue(group)) {
       NumberVectors.write(least[group] ^ order, width, to);
     }
   }
@@ -158,7 +173,7 @@ final class LongExtremes extends BlockAggregator {
   Values results(int groups) {
     long missing = ((Values.Longs) DefaultValues.of(type().bare())).get(0);
     long[] best = Heap.longs(groups);
-    Arrays.setAll(best, group -> seen[group] ? least[group] ^ order : missing);
+    Arrays.setAll(best, group -> hasValue(group) ? least[group] ^ order : missing);
     return Results.of(best, groups, type());
   }
 }

@@ -157,6 +157,11 @@ final class Reservoirs extends Aggregator {
   }
 
   @Override
+  boolean mergesExactly() {
+    return true;
+  }
+
+  @Override
   void absorb(Aggregator other, int[] groups) {
     Reservoirs theirs = (Reservoirs) other;
     for (int i = 0; i < groups.length; i++) {

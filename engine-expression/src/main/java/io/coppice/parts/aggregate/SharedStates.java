@@ -72,9 +72,27 @@ public final class SharedStates extends Aggregator {
 
   @Override
   Values results(int groups) {
-    all.get(owner).grow(groups);
+    return read(function, all.get(owner), groups, threads, allocator);
+  }
+
+  int owner() {
+    return owner;
+  }
+
+  Resolved function() {
+    return function;
+  }
+
+  /** The results of a function that {@link #follows} from some states. */
+  static Values read(
+      Resolved function,
+      Aggregator states,
+      int groups,
+      Threads threads,
+      BufferAllocator allocator) {
+    states.grow(groups);
     try (Aggregator reading = function.create(allocator)) {
-      boolean borrowed = reading.borrow(all.get(owner));
+      boolean borrowed = reading.borrow(states);
       Check.invariant(borrowed, "%s cannot read the states of its owner", function.name());
       reading.use(threads);
       return reading.results(groups);

@@ -76,10 +76,10 @@ final class WideSums extends BlockAggregator {
 
   @Override
   void grow(int groups) {
-    if (groups > counts.length) {
-      int size = capacity(counts.length, groups);
+    if (groups > sums.length / words) {
+      int size = capacity(sums.length / words, groups);
       sums = Heap.copyOf(sums, Math.multiplyExact(size, words));
-      counts = Heap.copyOf(counts, size);
+      counts = average ? Heap.copyOf(counts, size) : counts;
       roughSums = countsWraps ? Heap.copyOf(roughSums, size) : roughSums;
     }
   }
@@ -111,7 +111,9 @@ final class WideSums extends BlockAggregator {
 
   @Override
   void addRun(int group, int from, int to) {
-    counts[group] += average ? to - from : 0;
+    if (average) {
+      counts[group] += to - from;
+    }
     if (countsWraps && narrow == null) {
       roughSums[group] += roughSum(from, to);
     }
@@ -286,6 +288,10 @@ final class WideSums extends BlockAggregator {
   @Override
   void absorb(Aggregator other, int[] groups) {
     WideSums theirs = (WideSums) other;
+    if (words == 2 && !average) {
+      absorbPairs(theirs.sums, groups, sums);
+      return;
+    }
     for (int i = 0; i < groups.length; i++) {
       if (groups[i] >= 0) {
         if (average) {
@@ -298,6 +304,16 @@ final class WideSums extends BlockAggregator {
         for (int word = 0; word < words; word++) {
           carry = add(groups[i] * words + word, theirs.sums[i * words + word], carry);
         }
+      }
+    }
+  }
+
+  private static void absorbPairs(long[] from, int[] groups, long[] into) {
+    for (int i = 0; i < groups.length; i++) {
+      int place = 2 * groups[i];
+      if (place >= 0) {
+        into[place + 1] += from[2 * i + 1] + carry(into[place], from[2 * i]);
+        into[place] += from[2 * i];
       }
     }
   }

@@ -134,6 +134,21 @@ final class GroupKeys {
     return memory.lendingTo(() -> keys(CompactColumn::ofLent));
   }
 
+  /** The keys as columns that are copied when they are read. */
+  List<BatchColumn> deferredKeys(BatchMemory memory) {
+    List<BatchColumn> columns = new ArrayList<>();
+    for (KeyNumbers numbers : numbered) {
+      int key = columns.size();
+      columns.add(
+          numbers == null
+              ? BatchColumn.deferred(() -> groups.key(key), types.get(key), count(), memory)
+              : memory
+                  .lendingTo(() -> numbers.decode(() -> groups.key(key)))
+                  .open(types.get(key), memory));
+    }
+    return columns;
+  }
+
   private Block keys(Function<Values, CompactColumn> wrap) {
     List<CompactColumn> columns = new ArrayList<>();
     for (KeyNumbers numbers : numbered) {

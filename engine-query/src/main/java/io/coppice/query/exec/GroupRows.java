@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiFunction;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.types.pojo.Schema;
@@ -152,39 +153,45 @@ public final class GroupRows implements Rows {
     states = Optional.ofNullable(all.aggregate());
     schema = Batches.schema(columns);
     if (states.isEmpty()) {
-      return all.partitioned().runs(schema);
+      return all.partitioned().runs(schema, request.picksRows());
     }
     GroupStates few = states.get();
+    if (request.picksRows() && few.count() > 1) {
+      return Optional.of(
+          runsOf(few, few.count(), (first, end) -> sink -> few.giveDeferred(sink, schema)));
+    }
     if (Threshold.GROUP_RESULT_RUN_ROWS.timesIn(few.count()) < 2) {
       return Optional.empty();
     }
     Block finished = few.results();
+    int runRows = Threshold.GROUP_RESULT_RUN_ROWS.size();
     return Optional.of(
-        new RunSource() {
-          private int row;
+        runsOf(
+            few,
+            runRows,
+            (first, end) ->
+                sink -> finished.giveTo(sink, schema, first, end, runRows, few.allocator())));
+  }
 
-          @Override
-          public Run next() {
-            int first = row;
-            int end = Math.min(finished.rows(), first + Threshold.GROUP_RESULT_RUN_ROWS.size());
-            row = end;
-            return first == end
-                ? null
-                : sink ->
-                    finished.giveTo(
-                        sink,
-                        schema,
-                        first,
-                        end,
-                        Threshold.GROUP_RESULT_RUN_ROWS.size(),
-                        few.allocator());
-          }
+  /** A run for each range of so many groups. */
+  private static RunSource runsOf(
+      GroupStates groups, int runRows, BiFunction<Integer, Integer, RunSource.Run> ofRange) {
+    int count = groups.count();
+    return new RunSource() {
+      private int row;
 
-          @Override
-          public long rowCount() {
-            return finished.rows();
-          }
-        });
+      @Override
+      public Run next() {
+        int first = row;
+        row += Math.min(count - first, runRows);
+        return first == row ? null : ofRange.apply(first, row);
+      }
+
+      @Override
+      public long rowCount() {
+        return count;
+      }
+    };
   }
 
   List<Aggregate> aggregates() {

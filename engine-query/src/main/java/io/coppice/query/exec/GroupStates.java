@@ -6,13 +6,18 @@ import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.expression.vector.CompactColumn;
+import io.coppice.expression.vector.DictionaryResults;
 import io.coppice.language.type.DataType;
+import io.coppice.parts.aggregate.AggregateFunctions;
 import io.coppice.parts.aggregate.Aggregator;
+import io.coppice.parts.aggregate.DeferredResults;
 import io.coppice.parts.aggregate.Reserved;
 import io.coppice.parts.aggregate.Threads;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.expression.TypedExpression;
+import io.coppice.parts.expression.Values;
 import io.coppice.parts.scan.BatchSink;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -20,6 +25,7 @@ import java.util.Optional;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
+import org.apache.arrow.vector.types.pojo.Schema;
 
 /**
  * The groups of some rows and the states of aggregate functions over them. Those of later rows can
@@ -415,6 +421,36 @@ public final class GroupStates implements BatchSink {
       results = new Block(types, columns, count()).countedBy(allocator);
     }
     return results;
+  }
+
+  /** Gives a sink one batch of the keys and the results, of which it computes what it reads. */
+  void giveDeferred(BatchSink sink, Schema schema) throws IOException {
+    List<AggregateFunctions.Resolved> functions =
+        grouping.aggregates().stream().map(GroupRows.Aggregate::function).toList();
+    List<Reserved> held = new ArrayList<>();
+    try (BatchMemory lender = new BatchMemory(allocator)) {
+      List<BatchColumn> columns = new ArrayList<>(groups.deferredKeys(lender));
+      for (int i = 0; i < states.size(); i++) {
+        Aggregator state = states.get(i);
+        DeferredResults deferred =
+            new DeferredResults(
+                i, functions, states, count(), () -> finish(state, held), allocator);
+        columns.add(BatchColumn.deferred(deferred, state.type(), count(), lender));
+      }
+      sink.addColumns(new ColumnBatch(schema, columns, count(), new DictionaryResults()));
+      sink.endBatch();
+    } finally {
+      held.forEach(Reserved::close);
+    }
+  }
+
+  private Values finish(Aggregator state, List<Reserved> held) {
+    Values all;
+    try (Reserved room = roomFor(state.resultBytes())) {
+      all = state.finish(count());
+    }
+    held.add(Reserved.ofBlock(allocator, Block.WHAT, CompactColumn.ofLent(all).heapBytes()));
+    return all;
   }
 
   /** The keys and the results in vectors; owned here, and the same when asked again. */

@@ -247,7 +247,7 @@ final class PartitionedStates implements AutoCloseable {
     }
     while (running.hasRoom() && next < states.length) {
       int partition = next++;
-      running.add(() -> finish(partition), () -> {});
+      running.add(() -> finish(partition, false), () -> {});
     }
     return running.isEmpty() ? Optional.empty() : Optional.of(running.take());
   }
@@ -262,8 +262,10 @@ final class PartitionedStates implements AutoCloseable {
   /**
    * A run for each partition, in place of {@link #next}. It is empty if rows are on disk, because a
    * reader of runs takes more partitions at once than fit then.
+   *
+   * @param defers whether results are computed only when they are read
    */
-  Optional<RunSource> runs(Schema schema) {
+  Optional<RunSource> runs(Schema schema, boolean defers) {
     endInput();
     if (spilled) {
       return Optional.empty();
@@ -274,7 +276,9 @@ final class PartitionedStates implements AutoCloseable {
           public Run next() {
             resources.read().refuseIfCancelled();
             int partition = next++;
-            return partition >= states.length ? null : sink -> give(partition, schema, sink);
+            return partition >= states.length
+                ? null
+                : sink -> give(partition, schema, defers, sink);
           }
 
           @Override
@@ -284,11 +288,14 @@ final class PartitionedStates implements AutoCloseable {
         });
   }
 
-  private void give(int partition, Schema schema, BatchSink sink) throws IOException {
-    GroupStates finished = finish(partition);
+  private void give(int partition, Schema schema, boolean defers, BatchSink sink)
+      throws IOException {
+    GroupStates finished = finish(partition, defers);
     try {
       int count = finished.count();
-      if (count > 0) {
+      if (count > 0 && defers) {
+        finished.giveDeferred(sink, schema);
+      } else if (count > 0) {
         finished.results().giveTo(sink, schema, 0, count, count, resources.allocator());
       }
     } finally {
@@ -296,7 +303,7 @@ final class PartitionedStates implements AutoCloseable {
     }
   }
 
-  private GroupStates finish(int partition) throws IOException {
+  private GroupStates finish(int partition, boolean defers) throws IOException {
     GroupStates into = states[partition];
     states[partition] = null;
     boolean fresh = into == null;
@@ -309,7 +316,7 @@ final class PartitionedStates implements AutoCloseable {
       }
       into.use(resources, limitBytes / 32);
       aggregate(partition, into);
-      if (into.count() > 0) {
+      if (into.count() > 0 && !defers) {
         into.results();
       }
       done = true;

@@ -77,8 +77,13 @@ public final class RunStages {
 
   /** The runs of a chain, if an operator with so much memory can hold some. */
   static Optional<RunSource> within(long memoryBytes, Rows from) throws IOException {
+    return within(memoryBytes, from, RunRequest.held(BATCHES));
+  }
+
+  static Optional<RunSource> within(long memoryBytes, Rows from, RunRequest request)
+      throws IOException {
     return Threshold.THREAD_RUN_BYTES.isReachedBy(memoryBytes)
-        ? from.runs(RunRequest.held(BATCHES))
+        ? from.runs(request)
         : Optional.empty();
   }
 

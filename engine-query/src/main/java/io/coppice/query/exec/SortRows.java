@@ -157,7 +157,7 @@ public final class SortRows extends BlockRows {
         Optional<RunSource> source =
             divided != null
                 ? Optional.of(divided)
-                : RunStages.within(resources.threshold().bytes(), input);
+                : RunStages.within(resources.threshold().bytes(), input, request());
         if (source.isPresent()) {
           addRuns(source.get(), chunk, jobs);
         }
@@ -181,6 +181,12 @@ public final class SortRows extends BlockRows {
       mergeFiles();
     }
     merge = merge(runs);
+  }
+
+  private RunRequest request() {
+    return Threshold.SORT_TOP_ROWS.isExceededBy(limit)
+        ? RunRequest.held(RunStages.BATCHES)
+        : RunRequest.picked(RunStages.BATCHES);
   }
 
   /** The first rows show what the operators below take. */
