@@ -85,7 +85,7 @@ public final class ConditionCache {
 
   /** The entries of a condition; empty if its answer may change. */
   Optional<Entries> of(Expression condition, List<ColumnPlan> columns, ZoneId zone) {
-    if (!Effects.isDeterministic(condition) || !isSelfContained(condition)) {
+    if (!keepsItsMeaning(condition)) {
       return Optional.empty();
     }
     int chars = condition.text().length();
@@ -102,6 +102,11 @@ public final class ConditionCache {
             BYTES_PER_CHAR * chars,
             condition.hashCode());
     return Optional.of(new Entries(key, columns));
+  }
+
+  /** Whether a condition means the same in later statements, given the same functions. */
+  static boolean keepsItsMeaning(Expression condition) {
+    return Effects.isDeterministic(condition) && isSelfContained(condition);
   }
 
   /** Whether an expression is bound to no subquery, set or dictionary. */

@@ -13,12 +13,18 @@ import io.coppice.parts.textindex.TextIndexHeader;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** Marks, primary indexes and skip indexes that were read, up to a number of bytes. Thread-safe. */
+/**
+ * Marks, primary indexes and skip indexes that were read, up to a number of bytes. It also keeps
+ * the conditions that scans have compiled for those indexes. Thread-safe.
+ */
 public final class MarkCache {
   /** A key, its file name and the cache's own node. */
   private static final int ENTRY_BYTES = 192;
+
+  private static final long MAX_CONDITION_BYTES = 4 << 20;
 
   private record Key(CachedPart.View part, String file) {}
 
@@ -26,6 +32,7 @@ public final class MarkCache {
   private final Cache<Key, byte[]> indexes;
   private final Cache<Key, SkipIndexFile> skipIndexes;
   private final Cache<Key, TextIndexHeader> textIndexes;
+  private final Cache<IndexConditions.Key, IndexConditions> conditions;
   private final DerivedCache derived;
 
   /**
@@ -40,6 +47,12 @@ public final class MarkCache {
   @Internal
   public MarkCache(long limitBytes, DerivedCache derived) {
     this.derived = derived;
+    this.conditions =
+        Caffeine.newBuilder()
+            .maximumWeight(Math.min(limitBytes / 8, MAX_CONDITION_BYTES))
+            .weigher((IndexConditions.Key key, IndexConditions any) -> key.weightBytes())
+            .executor(Runnable::run)
+            .build();
     this.marks =
         Caffeine.newBuilder()
             .maximumWeight(limitBytes)
@@ -74,6 +87,19 @@ public final class MarkCache {
   @Internal
   public DerivedCache derived() {
     return derived;
+  }
+
+  /** The conditions that an earlier scan has compiled, or else new ones. */
+  IndexConditions conditions(IndexConditions.Key key, Supplier<IndexConditions> compile) {
+    if (!ConditionCache.keepsItsMeaning(key.filter())) {
+      return compile.get();
+    }
+    IndexConditions compiled = conditions.getIfPresent(key);
+    if (compiled == null) {
+      compiled = compile.get();
+      conditions.put(key, compiled);
+    }
+    return compiled;
   }
 
   MarkFile get(LoadedPart part, String stem, Decompressor decompressor) throws IOException {
@@ -167,6 +193,7 @@ public final class MarkCache {
     indexes.invalidateAll();
     skipIndexes.invalidateAll();
     textIndexes.invalidateAll();
+    conditions.invalidateAll();
   }
 
   /** Forgets the parts that no new query will read. */

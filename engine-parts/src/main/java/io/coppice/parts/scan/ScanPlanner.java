@@ -3,6 +3,7 @@ package io.coppice.parts.scan;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.expression.call.AddedFunctions;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
@@ -16,6 +17,8 @@ import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.expression.Values;
+import io.coppice.parts.scan.IndexConditions.Asking;
+import io.coppice.parts.scan.IndexConditions.Indexes;
 import io.coppice.parts.search.TextIndexes;
 import io.coppice.parts.search.TokenQueries;
 import io.coppice.parts.table.ArrowMapping;
@@ -251,16 +254,23 @@ final class ScanPlanner {
       Expression condition,
       boolean skipIndexes,
       MarkCache cache,
-      PartPruning.Asking asking,
+      Asking asking,
+      BufferAllocator allocator) {
+    return pruning(condition, skipIndexes ? Indexes.ALL : Indexes.KEYS, cache, asking, allocator);
+  }
+
+  private Pruning pruning(
+      Expression condition,
+      Indexes indexes,
+      MarkCache cache,
+      Asking asking,
       BufferAllocator allocator) {
     TableDefinition all = table.orElseThrow();
-    return new PartPruning(
-        condition,
-        skipIndexes ? all : all.with(all.columns(), List.of()),
-        withVirtual(),
-        cache,
-        asking,
-        allocator);
+    IndexConditions compiled =
+        cache.conditions(
+            new IndexConditions.Key(all, indexes, condition, asking, AddedFunctions.generation()),
+            () -> new IndexConditions(condition, indexes.of(all), withVirtual(), asking));
+    return new PartPruning(compiled, cache, allocator);
   }
 
   /**
@@ -287,12 +297,6 @@ final class ScanPlanner {
 
   /** As {@link #pruning}, by the primary key alone. */
   Pruning keyPruning(Expression condition, MarkCache cache, BufferAllocator allocator) {
-    return new PartPruning(
-        condition,
-        table.orElseThrow().withPrimaryKeyOnly(),
-        withVirtual(),
-        cache,
-        new PartPruning.Asking(false, false),
-        allocator);
+    return pruning(condition, Indexes.PRIMARY_KEY, cache, new Asking(false, false), allocator);
   }
 }

@@ -50,6 +50,7 @@ class HeapColumnsTest {
           "SpillFile.readBlock",
           "LowCardinality.openChunk",
           "PartPruning.*",
+          "IndexConditions.*",
           "KeyPrefixes.*",
           "GranuleColumns.constant");
 
