@@ -109,17 +109,21 @@ public record InJoin(Identifier column, PlanNode query, Kind kind) {
   private boolean pays(PlanNode outer, PlanNode inner, Estimates estimates) {
     OutputColumn member = query.columns().get(0);
     DataType type = outer.types().get(column.name()).bare();
-    // A set would let an index of the outer table choose granules.
     return type.equals(member.type().bare())
         && ProbedRead.isExact(type)
-        && ProbedRead.of(outer, column).stream()
-            .noneMatch(
-                one ->
-                    one.isIndexed()
-                        && Estimates.largestTable(one.read()) > Estimates.largestTable(inner))
+        && !(kind == Kind.IN && isIndexedAndLarger(outer, inner))
         && !ProbedRead.of(inner, Identifier.of(member.name())).isEmpty()
         && Threshold.PLAN_SET_ROWS.isExceededBy((long) estimates.rows(inner))
         && estimates.rows(inner) > MIN_MEMBERS_OF_ROW * estimates.rows(outer);
+  }
+
+  /** Whether a set of IN would let an index of a large outer table choose granules. */
+  private boolean isIndexedAndLarger(PlanNode outer, PlanNode inner) {
+    return ProbedRead.of(outer, column).stream()
+        .anyMatch(
+            one ->
+                one.isIndexed()
+                    && Estimates.largestTable(one.read()) > Estimates.largestTable(inner));
   }
 
   /** The rows that pass. */

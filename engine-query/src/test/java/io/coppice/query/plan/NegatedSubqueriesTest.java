@@ -10,6 +10,7 @@ import io.coppice.query.fixture.Texts;
 import java.io.IOException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -42,6 +43,23 @@ class NegatedSubqueriesTest {
   @AfterAll
   static void close() {
     engine.close();
+  }
+
+  @Test
+  void anIndexOfALargerOuterTableDoesNotAskForASet() throws IOException {
+    Session session = new Session(engine);
+    session
+        .execute(
+            "CREATE TABLE larger ENGINE = MergeTree ORDER BY id AS SELECT toInt32(number) AS id,"
+                + " cityHash64(number) AS code FROM numbers("
+                + (ROWS + 1000)
+                + ")")
+        .close();
+    String query =
+        "SELECT id FROM larger WHERE code IN (cityHash64(toUInt64(7)), cityHash64(toUInt64(8)))"
+            + " AND id NOT IN (SELECT ticket FROM calls WHERE closed = 1)";
+    assertThat(Texts.tsv(session, engine.allocator(), query)).isEqualTo("8");
+    assertThat(session.read().rows()).isLessThan(ROWS + ROWS / 10);
   }
 
   @ParameterizedTest
