@@ -59,13 +59,13 @@ record GeneratedTable(
     return columns.size() == 1 && columns.get(0).type().startsWith("JSON");
   }
 
-  String insertSql(int threads) throws IOException {
+  String insertSql(int threads, String format) throws IOException {
     return "INSERT INTO %s FROM INFILE '%s' SETTINGS max_threads = %s FORMAT %s"
         .formatted(
             name,
-            file(ofDocuments() ? "TSVRaw" : "Native"),
+            file(ofDocuments() ? "TSVRaw" : format),
             threads,
-            ofDocuments() ? "JSONAsObject" : "Native");
+            ofDocuments() ? "JSONAsObject" : format);
   }
 
   /** The rows in the order of their numbers as a file of a format. It is written once. */

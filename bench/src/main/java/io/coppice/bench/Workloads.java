@@ -29,14 +29,16 @@ import org.apache.arrow.memory.RootAllocator;
  * <pre>
  * bench/run Workloads [--workloads logs,metrics,star,layers] [--rows N] [--threads 2] [--warm-up 2]
  *     [--rounds 5] [--only load,first,warm,3,17] [--idle 10] [--set NAME=VALUE] [--no-chdb]
+ *     [--format Native]
  *     [--no-duckdb] [--keep]
  * </pre>
  *
- * <p>{@code --rows} is the size of a workload's largest table. {@code --only} takes numbers of
- * queries, {@code warm} for all of them, {@code load} for the load and the merge, and {@code first}
- * for the first run of each query in a new server, which has been idle for the seconds of {@code
- * --idle}. {@code --set} gives each query a setting, in Coppice and chDB. {@code --keep} leaves the
- * tables, and uses those of an earlier run unless the load is measured.
+ * <p>{@code --rows} is the size of a workload's largest table, and {@code --format} that of the
+ * loaded files. {@code --only} takes numbers of queries, {@code warm} for all of them, {@code load}
+ * for the load and the merge, and {@code first} for the first run of each query in a new server,
+ * which has been idle for the seconds of {@code --idle}. {@code --set} gives each query a setting,
+ * in Coppice and chDB. {@code --keep} leaves the tables, and uses those of an earlier run unless
+ * the load is measured.
  *
  * <p>Coppice runs each query for the seconds of the warm-up. Then the engines take turns, and the
  * least time of each counts. {@link QueryTimer} times Coppice without and with its cache of
@@ -51,6 +53,7 @@ public final class Workloads {
   private OptionalLong rows = OptionalLong.empty();
   private double idleSeconds = 10;
   private String settings = "";
+  private String format = "Native";
   private int threads = 2;
   private double warmUpSeconds = 2;
   private int rounds = 5;
@@ -68,6 +71,7 @@ public final class Workloads {
         case "--rows" -> rows = OptionalLong.of(Long.parseLong(arguments[++i]));
         case "--idle" -> idleSeconds = Double.parseDouble(arguments[++i]);
         case "--set" -> settings += ", " + arguments[++i];
+        case "--format" -> format = arguments[++i];
         case "--threads" -> threads = Integer.parseInt(arguments[++i]);
         case "--warm-up" -> warmUpSeconds = Double.parseDouble(arguments[++i]);
         case "--rounds" -> rounds = Integer.parseInt(arguments[++i]);
@@ -172,7 +176,7 @@ public final class Workloads {
     List<String> merges = new ArrayList<>();
     for (GeneratedTable table : workload.tables()) {
       creates.add(table.createSql());
-      inserts.add(table.insertSql(threads));
+      inserts.add(table.insertSql(threads, format));
       if (table.merged()) {
         merges.add("OPTIMIZE TABLE " + table.name() + " FINAL");
       }

@@ -5,6 +5,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.call.Call;
 import io.coppice.expression.scalar.Calendar;
 import io.coppice.expression.scalar.NumberLimits;
+import io.coppice.expression.scalar.Types;
 import io.coppice.expression.vector.NumberColumns;
 import io.coppice.expression.vector.ValueSizes;
 import io.coppice.language.text.ByteText;
@@ -19,6 +20,7 @@ import java.math.BigInteger;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.IntPredicate;
 
 /**
@@ -166,6 +168,13 @@ final class StoredValues {
   }
 
   private static Values decimals(Values.Doubles values, DataType from, DecimalType to) {
+    Optional<Values> quick =
+        from == PlainType.FLOAT64 && !Types.big(to)
+            ? NumberColumns.scaledQuickly(values, to)
+            : Optional.empty();
+    if (quick.isPresent()) {
+      return quick.get();
+    }
     BigInteger[] out = ValueSizes.bigs(values.size());
     for (int row = 0; row < out.length; row++) {
       boolean finite = Double.isFinite(values.values()[row]);

@@ -6,13 +6,17 @@ import io.coppice.expression.scalar.NumberLimits;
 import io.coppice.expression.scalar.Types;
 import io.coppice.language.text.FloatText;
 import io.coppice.language.type.DataType;
+import io.coppice.language.type.DataType.DecimalType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Values;
 import java.math.BigDecimal;
 import java.math.BigInteger;
+import java.util.Optional;
 
 /** Reads the numbers of a column as integers, decimals or floats. Stateless. */
 public final class NumberColumns {
+  private static final long NEEDS_PRINTING = Long.MIN_VALUE;
+
   private NumberColumns() {}
 
   /** The integer, or the unscaled number of a decimal or time. */
@@ -57,18 +61,40 @@ public final class NumberColumns {
   public static BigInteger scaled(Values values, DataType type, int row, int scale) {
     if (type == PlainType.FLOAT64 && scale <= 18) {
       double value = ((Values.Doubles) values).values()[values.at(row)];
-      double factor = NumberLimits.power10(scale).longValue();
-      double product = value * factor;
-      double nearest = Math.rint(product);
-      // Printing is slow. Only a product next to an integer depends on it.
-      if (Math.abs(product) < 0x1p51 && nearest / factor == value) {
-        return BigInteger.valueOf((long) nearest);
-      }
-      if (Math.abs(product - nearest) > 4 * Math.ulp(product)) {
-        return BigInteger.valueOf((long) product);
+      long quick = scaled(value, NumberLimits.power10(scale).longValue());
+      if (quick != NEEDS_PRINTING) {
+        return BigInteger.valueOf(quick);
       }
     }
     return printed(values, type, row).movePointRight(scale).toBigInteger();
+  }
+
+  /** Printing is slow. Only a product next to an integer depends on it. */
+  private static long scaled(double value, double factor) {
+    double product = value * factor;
+    double nearest = Math.rint(product);
+    if (Math.abs(product) < 0x1p51 && nearest / factor == value) {
+      return (long) nearest;
+    }
+    return Math.abs(product - nearest) > 4 * Math.ulp(product) ? (long) product : NEEDS_PRINTING;
+  }
+
+  /**
+   * Float64 values as decimals of up to 64 bits, as the other method scales them; empty if that is
+   * not quick.
+   */
+  public static Optional<Values> scaledQuickly(Values.Doubles values, DecimalType to) {
+    double factor = NumberLimits.power10(to.scale()).longValue();
+    long limit = to.widthBytes() < Long.BYTES ? Integer.MAX_VALUE : Long.MAX_VALUE;
+    double[] given = values.values();
+    long[] out = new long[values.size()];
+    for (int row = 0; row < values.size(); row++) {
+      out[row] = values.isNull(row) ? 0 : scaled(given[row], factor);
+      if (out[row] < -limit || out[row] > limit) {
+        return Optional.empty();
+      }
+    }
+    return Optional.of(new Values.Longs(out, values.constant(), values.nulls()));
   }
 
   public static Values ofBigs(BigInteger[] values, DataType type, boolean constant) {

@@ -336,7 +336,7 @@ final class BaseFunctions {
     if (call.states() == StateUse.NONE) {
       maker = allocator -> new DistinctValues(types);
     } else if (call.states() == StateUse.READ && keyBytes <= 2 * Long.BYTES) {
-      maker = allocator -> new StoredKeyCounts(keyBytes);
+      maker = allocator -> new PairCounts.OfStoredKeys(keyBytes);
     } else {
       maker = allocator -> new ExactSets(types);
     }

@@ -50,7 +50,7 @@ public final class InsertKeys {
       KEYS.flag(
               "input_format_parallel_parsing",
               true,
-              "Text is read in segments, and a block ends with its segment. JSON rows are parsed on several threads.")
+              "Text is read in segments, and a block ends with its segment. CSV, TSV and JSON rows are parsed on several threads.")
           .with(READONLY_MAY_CHANGE);
   public static final SettingKey<Long> MIN_CHUNK_BYTES_FOR_PARALLEL_PARSING =
       KEYS.positive(

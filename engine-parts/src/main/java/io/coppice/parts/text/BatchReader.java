@@ -145,7 +145,7 @@ public interface BatchReader extends AutoCloseable {
 
   /**
    * A reader to use in place of this one, before its first batch, that parses on the threads of an
-   * executor as well. The batches are the same. Only JSON rows are parsed in that way.
+   * executor as well. The batches are the same. Only CSV, TSV and JSON rows are parsed in that way.
    *
    * @param threads that work at once, the calling one among them
    */

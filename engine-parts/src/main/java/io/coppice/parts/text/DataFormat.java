@@ -237,7 +237,16 @@ public enum DataFormat {
   @Internal
   public boolean parsesOnThreads() {
     return switch (this) {
-      case JSON_EACH_ROW,
+      case TSV,
+          TSV_WITH_NAMES,
+          TSV_WITH_NAMES_AND_TYPES,
+          TSV_RAW,
+          TSV_RAW_WITH_NAMES,
+          TSV_RAW_WITH_NAMES_AND_TYPES,
+          CSV,
+          CSV_WITH_NAMES,
+          CSV_WITH_NAMES_AND_TYPES,
+          JSON_EACH_ROW,
           JSON_STRINGS_EACH_ROW,
           JSON_AS_OBJECT,
           JSON_AS_STRING,

@@ -16,6 +16,7 @@ import io.coppice.parts.text.DataFormat;
 import io.coppice.parts.text.FormatSetting;
 import io.coppice.parts.write.Workers;
 import io.coppice.rowformat.parse.InferredType;
+import io.coppice.rowformat.parse.RecordInput;
 import io.coppice.rowformat.parse.ValueParser;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -142,23 +143,73 @@ public final class JsonReader extends RowReader {
   @Override
   public BatchReader on(Executor executor, int threads) {
     return threads > 1 && !whole && !skipsBadRows()
-        ? new ParallelJsonReader(this, new Workers(executor, threads))
+        ? new ParallelReader(
+            this, new Division(), options.batchRows(), new Workers(executor, threads))
         : this;
   }
 
-  /** A reader for the rows that this one has found, on another thread. */
-  JsonReader copyWithoutInput() {
-    JsonReader copy =
-        new JsonReader(
-            format, new ByteArrayInputStream(new byte[0]), name, table, options, allocator);
-    copy.byName.putAll(byName);
-    return copy;
-  }
+  private final class Division implements ParallelReader.Source {
+    @Override
+    public RecordInput input() {
+      return input;
+    }
 
-  /** Notes which names such a copy has met. */
-  void takeNamesOf(JsonReader copy) {
-    given.or(copy.given);
-    copy.unknown.stream().filter(key -> unknown.size() < MAX_UNKNOWN).forEach(unknown::add);
+    @Override
+    public boolean joinsRows() {
+      return false;
+    }
+
+    @Override
+    public boolean findRow() throws IOException {
+      return JsonReader.this.findRow();
+    }
+
+    @Override
+    public int rowSize() throws IOException {
+      return JsonReader.this.rowSize("object");
+    }
+
+    @Override
+    public boolean goesOn(long from) throws IOException {
+      return JsonReader.this.goesOn(from);
+    }
+
+    @Override
+    public EngineException placed(EngineException e, String start) {
+      return JsonReader.this.placed(e, start);
+    }
+
+    @Override
+    public ParallelReader.RowParser newParser() {
+      JsonReader copy =
+          new JsonReader(
+              format, new ByteArrayInputStream(new byte[0]), name, table, options, allocator);
+      copy.byName.putAll(byName);
+      return new ParallelReader.RowParser() {
+        @Override
+        public RowBatch beginBatch(int rows) {
+          return copy.beginBatch(rows);
+        }
+
+        @Override
+        public void add(RowBatch batch, byte[] text, int from, int to, long line) {
+          copy.input.hold(text, from, to, line);
+          copy.row(batch, to - from);
+        }
+
+        @Override
+        public void endBatch() {
+          given.or(copy.given);
+          copy.unknown.stream().filter(key -> unknown.size() < MAX_UNKNOWN).forEach(unknown::add);
+          checkBatch();
+        }
+
+        @Override
+        public void close() throws IOException {
+          copy.close();
+        }
+      };
+    }
   }
 
   private static String latin(byte[] bytes) {

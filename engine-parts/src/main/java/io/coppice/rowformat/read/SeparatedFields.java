@@ -94,6 +94,70 @@ final class SeparatedFields {
     input.linesEndWith(delimiters.newline());
   }
 
+  /** Splits another input in the same way. */
+  SeparatedFields(SeparatedFields like, RecordInput input) {
+    this.doubleQuotes = like.doubleQuotes;
+    this.singleQuotes = like.singleQuotes;
+    this.trims = like.trims;
+    this.input = input;
+    this.name = like.name;
+    this.tabs = like.tabs;
+    this.quotedTabs = like.quotedTabs;
+    this.escapes = like.escapes;
+    this.separator = like.separator;
+    this.newline = like.newline;
+    this.crlf = like.crlf;
+    input.linesEndWith((char) newline);
+  }
+
+  /**
+   * The length of the row at the start of the record, without splitting it. A row with wrong quotes
+   * gets a length at which {@link #field} still meets the fault.
+   */
+  int rowSize() throws IOException {
+    if (!tabs && singleQuotes) {
+      return sizeByFields();
+    }
+    char special = escapes ? '\\' : (tabs ? quotedTabs : doubleQuotes) ? '"' : (char) newline;
+    int place = input.find(0, special, (char) newline);
+    while (input.at(place) == special && special != newline) {
+      int behind = escapes ? place + 2 : opensField(place) ? afterQuotes(place) : place + 1;
+      place = input.find(behind, special, (char) newline);
+    }
+    return Math.min(place + 1, input.size());
+  }
+
+  private int sizeByFields() throws IOException {
+    next = 0;
+    try {
+      do {
+        field();
+      } while (!lineEnded);
+      return next;
+    } catch (EngineException e) {
+      if (e.code() != ErrorCode.INCORRECT_DATA) {
+        throw e;
+      }
+      return input.size(); // an earlier field may have a fault of its own
+    }
+  }
+
+  private boolean opensField(int quote) throws IOException {
+    int before = quote - 1;
+    while (before >= 0 && !tabs && trims && blank(input.at(before))) {
+      before--;
+    }
+    return before < 0 || input.at(before) == separator;
+  }
+
+  private int afterQuotes(int opening) throws IOException {
+    int place = opening;
+    do {
+      place = input.find(place + 1, '"', '"') + 1;
+    } while (input.at(place) == '"');
+    return place;
+  }
+
   /** Finds the field that starts at {@link #next}. */
   void field() throws IOException {
     if (quotedTabs && input.at(next) == '"') {

@@ -19,12 +19,14 @@ import io.coppice.parts.text.DecodedText;
 import io.coppice.parts.text.FormatSetting;
 import io.coppice.parts.text.FormatSettings;
 import io.coppice.parts.value.EightBytes;
+import io.coppice.parts.write.Workers;
 import io.coppice.rowformat.parse.LeafParser;
 import io.coppice.rowformat.parse.Parsing;
 import io.coppice.rowformat.parse.RecordInput;
 import io.coppice.rowformat.parse.ValueParser;
 import io.coppice.rowformat.parse.ValueShape;
 import io.coppice.rowformat.write.SeparatedWriter;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -36,6 +38,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.Executor;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.apache.arrow.memory.BufferAllocator;
@@ -120,6 +123,7 @@ public final class SeparatedReader implements BatchReader {
   /** The fields that are not parsed, so that a wrong guess of their type does no harm. */
   private boolean[] unread;
 
+  private List<String> fieldNames = List.of();
   private List<ColumnDefinition> columns = List.of();
   private Slot[] slots = new Slot[0];
   private Slot[] absent = new Slot[0];
@@ -437,6 +441,7 @@ public final class SeparatedReader implements BatchReader {
       all.removeIf(s -> given.getValue().contains(s.label()));
       lacking.addAll(all);
     }
+    this.fieldNames = names;
     this.columns = used;
     this.slots = bound.toArray(new Slot[0]);
     this.absent = lacking.toArray(new Slot[0]);
@@ -558,9 +563,7 @@ public final class SeparatedReader implements BatchReader {
 
   /** The next rows; empty if all of them were bad. */
   private Optional<VectorSchemaRoot> batch() throws IOException {
-    parsing.beginBlock();
-    int first = Math.min(options.batchRows(), 1024);
-    RowBatch batch = new RowBatch(table, columns, options, first, allocator);
+    RowBatch batch = beginBatch(Math.min(options.batchRows(), 1024));
     boolean done = false;
     String start = input.where(0);
     try {
@@ -572,24 +575,14 @@ public final class SeparatedReader implements BatchReader {
           && batch.rows() < options.batchRows()
           && input.consumed() - from < MAX_BATCH_BYTES
           && atRow()) {
-        int lines = plainLines(options.batchRows() - batch.rows());
-        if (lines > 0) {
-          columns(batch, targets, lines);
-        } else if (badRows.allowed()
+        if (badRows.allowed()
             && !badRows.good(
                 batch, trial -> row(trial, targets(slots, trial), targets(absent, trial)))) {
           skipRow();
-          continue;
         } else {
-          row(batch, targets, lacking);
-          emptyRows +=
-              fields.next <= slots.length + 1 && slots.length > 1 && fields.onlySeparators()
-                  ? 1
-                  : 0;
-          input.consume(fields.next);
-          segments.row(input.consumed());
+          rows(batch, targets, lacking);
+          more = !segments.ended();
         }
-        more = !segments.ended();
       }
       if (batch.rows() == 0) {
         return Optional.empty();
@@ -598,14 +591,134 @@ public final class SeparatedReader implements BatchReader {
       done = true;
       return Optional.of(root);
     } catch (EngineException e) {
-      throw e.getMessage().startsWith(name + ", line")
-          ? e
-          : e.within(name + ", from " + start + " on");
+      throw placed(e, start);
     } finally {
       if (!done) {
         batch.close();
       }
     }
+  }
+
+  private RowBatch beginBatch(int rows) {
+    parsing.beginBlock();
+    return new RowBatch(table, columns, options, rows, allocator);
+  }
+
+  private EngineException placed(EngineException e, String start) {
+    return e.getMessage().startsWith(name + ", line")
+        ? e
+        : e.within(name + ", from " + start + " on");
+  }
+
+  /** Reads and consumes the next row, or several plain ones. */
+  private void rows(RowBatch batch, FieldVector[] targets, FieldVector[] lacking)
+      throws IOException {
+    int lines = plainLines(options.batchRows() - batch.rows());
+    if (lines > 0) {
+      columns(batch, targets, lines);
+      return;
+    }
+    row(batch, targets, lacking);
+    emptyRows +=
+        fields.next <= slots.length + 1 && slots.length > 1 && fields.onlySeparators() ? 1 : 0;
+    input.consume(fields.next);
+    segments.row(input.consumed());
+  }
+
+  @Override
+  public BatchReader on(Executor executor, int threads) {
+    return threads > 1 && !badRows.allowed()
+        ? new ParallelReader(
+            this, new Division(), options.batchRows(), new Workers(executor, threads))
+        : this;
+  }
+
+  private final class Division implements ParallelReader.Source {
+    @Override
+    public RecordInput input() {
+      return input;
+    }
+
+    /** The first number that is ambiguous has to be found in order. */
+    @Override
+    public boolean isDivisible() {
+      return !pointsInDoubt;
+    }
+
+    @Override
+    public boolean joinsRows() {
+      return true;
+    }
+
+    @Override
+    public boolean findRow() throws IOException {
+      return atRow();
+    }
+
+    @Override
+    public int rowSize() throws IOException {
+      return fields.rowSize();
+    }
+
+    @Override
+    public boolean goesOn(long from) throws IOException {
+      return !segments.row(input.consumed())
+          && input.consumed() - from < MAX_BATCH_BYTES
+          && atRow();
+    }
+
+    @Override
+    public EngineException placed(EngineException e, String start) {
+      return SeparatedReader.this.placed(e, start);
+    }
+
+    @Override
+    public ParallelReader.RowParser newParser() {
+      SeparatedReader copy = copyWithoutInput();
+      return new ParallelReader.RowParser() {
+        @Override
+        public RowBatch beginBatch(int rows) {
+          return copy.beginBatch(rows);
+        }
+
+        @Override
+        public void add(RowBatch batch, byte[] bytes, int from, int to, long line)
+            throws IOException {
+          FieldVector[] targets = targets(copy.slots, batch);
+          FieldVector[] lacking = targets(copy.absent, batch);
+          copy.input.hold(bytes, from, to, line);
+          while (copy.input.size() > 0) {
+            copy.rows(batch, targets, lacking);
+          }
+        }
+
+        @Override
+        public void endBatch() {
+          emptyRows += copy.emptyRows;
+          copy.emptyRows = 0;
+        }
+
+        @Override
+        public void close() throws IOException {
+          copy.close();
+        }
+      };
+    }
+  }
+
+  /** A reader that takes rows as this one does behind its header. */
+  private SeparatedReader copyWithoutInput() {
+    SeparatedReader copy =
+        new SeparatedReader(
+            format, new ByteArrayInputStream(new byte[0]), name, table, options, allocator);
+    copy.fields = new SeparatedFields(fields, copy.input);
+    copy.plainEnds = plainEnds;
+    copy.allQuoted = allQuoted;
+    copy.numbers = numbers;
+    copy.commasAreSeparators = commasAreSeparators;
+    copy.skipsLinesOfTabs = skipsLinesOfTabs;
+    copy.bind(fieldNames);
+    return copy;
   }
 
   /** Passes over a bad row; over its first line only, if its quotes are broken. */

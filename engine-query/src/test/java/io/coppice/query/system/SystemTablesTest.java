@@ -133,7 +133,7 @@ class SystemTablesTest {
     assertThat(
             text(
                 "SELECT name, supports_parallel_parsing, has_schema_inference, supports_subsets_of_columns FROM system.formats WHERE name IN ('CSV', 'JSONEachRow', 'RowBinary') ORDER BY name"))
-        .isEqualTo("CSV\t0\t1\t0\nJSONEachRow\t1\t1\t1\nRowBinary\t0\t0\t0");
+        .isEqualTo("CSV\t1\t1\t0\nJSONEachRow\t1\t1\t1\nRowBinary\t0\t0\t0");
   }
 
   /** The names and texts are those that ClickHouse 26.7 wrote for these statements. */

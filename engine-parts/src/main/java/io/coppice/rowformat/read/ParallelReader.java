@@ -5,6 +5,8 @@ import io.coppice.base.error.EngineException;
 import io.coppice.parts.text.BatchReader;
 import io.coppice.parts.value.TextBytes;
 import io.coppice.parts.write.Workers;
+import io.coppice.rowformat.parse.RecordInput;
+import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -15,18 +17,21 @@ import java.util.concurrent.FutureTask;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
 /**
- * Parses JSON rows on several threads. The calling thread cuts the text into the batches that a
- * {@link JsonReader} would give, so the batches and the errors are the same. The first batch is
- * read without other threads, since most inputs have no second. Confined to one thread.
+ * Parses rows of text on several threads. The calling thread cuts the text into the batches that
+ * one reader would give, so the batches and the errors are the same. The first batch is read
+ * without other threads, since most inputs have no second. Confined to one thread.
  */
-final class ParallelJsonReader implements BatchReader {
+final class ParallelReader implements BatchReader {
   /** No further text is cut while this much is being parsed. */
   private static final long MAX_PENDING_BYTES = Math.min(256 << 20, Heap.budgetBytes() / 16);
 
   /** With less heap, rows are parsed on one thread, which copies no text. */
   private static final long MIN_FREE_BYTES = 96 << 20;
 
-  private final JsonReader source;
+  private final BatchReader serial;
+  private final Source source;
+  private final RecordInput input;
+  private final int batchRows;
   private final Workers workers;
   private final Deque<Piece> pending = new ArrayDeque<>();
   private final Deque<Piece> idle = new ArrayDeque<>();
@@ -39,33 +44,78 @@ final class ParallelJsonReader implements BatchReader {
   /** The error that comes after the pending rows. */
   private Exception failure;
 
-  /** The text of one batch, and a reader that is used again for later ones. */
+  /** Finds the rows in the input of a reader that has given its first batch. */
+  interface Source {
+    RecordInput input();
+
+    /** Whether the next rows may be parsed apart from each other. */
+    default boolean isDivisible() {
+      return true;
+    }
+
+    /** Whether a {@link RowParser} takes several adjacent rows in one call. */
+    boolean joinsRows();
+
+    /** Moves to the next row; false at the end. */
+    boolean findRow() throws IOException;
+
+    int rowSize() throws IOException;
+
+    /** Counts the row that was consumed; whether a batch that began at a byte has another. */
+    boolean goesOn(long from) throws IOException;
+
+    /** An error with the start of its batch, unless it names its own place. */
+    EngineException placed(EngineException e, String start);
+
+    RowParser newParser();
+  }
+
+  /** Parses the batches of a source, on one thread at a time. */
+  interface RowParser extends Closeable {
+    RowBatch beginBatch(int rows);
+
+    /** Adds the rows in the bytes [from, to), which begin in a line. */
+    void add(RowBatch batch, byte[] text, int from, int to, long line) throws IOException;
+
+    /** Tells the source what the batch has shown. It is called on the source's thread. */
+    void endBatch();
+  }
+
+  /**
+   * The text of one batch in spans of whole rows, and a parser that is used again for later ones.
+   */
   private final class Piece {
-    final JsonReader reader = source.copyWithoutInput();
+    final RowParser parser = source.newParser();
     final TextBytes text = new TextBytes();
     int[] ends = new int[1024];
     long[] lines = new long[1024];
+    int spanCount;
     int rows;
+
+    /** The place in the input behind the last row. */
+    long consumed;
+
     boolean endsBlock;
     RowBatch batch;
     FutureTask<?> task;
 
     void add(int size) {
-      if (rows == ends.length) {
-        ends = Heap.copyOf(ends, 2 * rows);
-        lines = Heap.copyOf(lines, 2 * rows);
+      if (spanCount == ends.length) {
+        ends = Heap.copyOf(ends, 2 * spanCount);
+        lines = Heap.copyOf(lines, 2 * spanCount);
       }
-      text.put(source.input.bytes(), source.input.start(), size);
-      lines[rows] = source.input.line();
-      ends[rows++] = text.size();
+      if (rows++ == 0 || consumed != input.consumed() || !source.joinsRows()) {
+        lines[spanCount++] = input.line();
+      }
+      text.put(input.bytes(), input.start(), size);
+      ends[spanCount - 1] = text.size();
+      consumed = input.consumed() + size;
     }
 
-    Piece parse() {
-      batch = reader.beginBatch(rows);
-      for (int i = 0; i < rows; i++) {
-        int from = i == 0 ? 0 : ends[i - 1];
-        reader.input.hold(text.array(), from, ends[i], lines[i]);
-        reader.row(batch, ends[i] - from);
+    Piece parse() throws IOException {
+      batch = parser.beginBatch(rows);
+      for (int i = 0; i < spanCount; i++) {
+        parser.add(batch, text.array(), i == 0 ? 0 : ends[i - 1], ends[i], lines[i]);
       }
       return this;
     }
@@ -78,8 +128,11 @@ final class ParallelJsonReader implements BatchReader {
     }
   }
 
-  ParallelJsonReader(JsonReader source, Workers workers) {
+  ParallelReader(BatchReader serial, Source source, int batchRows, Workers workers) {
+    this.serial = serial;
     this.source = source;
+    this.input = source.input();
+    this.batchRows = batchRows;
     this.workers = workers;
   }
 
@@ -95,8 +148,8 @@ final class ParallelJsonReader implements BatchReader {
         throw e;
       }
       begun = true;
-      Optional<VectorSchemaRoot> batch = source.next();
-      blockEnds = source.blockEnds();
+      Optional<VectorSchemaRoot> batch = serial.next();
+      blockEnds = serial.blockEnds();
       return batch;
     }
     Piece piece = pending.remove();
@@ -110,8 +163,7 @@ final class ParallelJsonReader implements BatchReader {
         }
       }
       Workers.end(piece.task);
-      source.takeNamesOf(piece.reader);
-      source.checkBatch();
+      piece.parser.endBatch();
       blockEnds = piece.endsBlock;
       return Optional.of(piece.batch.finish());
     } catch (EngineException e) {
@@ -124,6 +176,7 @@ final class ParallelJsonReader implements BatchReader {
 
   private void cutAhead() {
     while (!cut
+        && source.isDivisible()
         && pending.size() <= workers.threads()
         && pendingBytes < MAX_PENDING_BYTES
         && Heap.freeBytes() >= MIN_FREE_BYTES) {
@@ -151,15 +204,16 @@ final class ParallelJsonReader implements BatchReader {
   private boolean fill(Piece piece) throws IOException {
     piece.text.clear();
     piece.rows = 0;
+    piece.spanCount = 0;
     piece.endsBlock = false;
     boolean more = source.findRow();
-    long from = source.input.consumed();
-    while (more && piece.rows < source.options.batchRows()) {
-      int size = source.rowSize("object");
+    long from = input.consumed();
+    while (more && piece.rows < batchRows) {
+      int size = source.rowSize();
       piece.add(size);
-      source.input.consume(size);
+      input.consume(size);
       more = source.goesOn(from);
-      piece.endsBlock = source.blockEnds();
+      piece.endsBlock = serial.blockEnds();
     }
     return piece.rows > 0;
   }
@@ -175,8 +229,8 @@ final class ParallelJsonReader implements BatchReader {
     pending.clear();
     for (Piece piece : all) {
       piece.dropBatch();
-      piece.reader.close();
+      piece.parser.close();
     }
-    source.close();
+    serial.close();
   }
 }
