@@ -29,8 +29,7 @@ import org.apache.arrow.memory.RootAllocator;
  * <pre>
  * bench/run Workloads [--workloads logs,metrics,star,layers] [--rows N] [--threads 2] [--warm-up 2]
  *     [--rounds 5] [--only load,first,warm,3,17] [--idle 10] [--set NAME=VALUE] [--no-chdb]
- *     [--format Native]
- *     [--no-duckdb] [--keep]
+ *     [--format Native] [--no-duckdb] [--keep]
  * </pre>
  *
  * <p>{@code --rows} is the size of a workload's largest table, and {@code --format} that of the

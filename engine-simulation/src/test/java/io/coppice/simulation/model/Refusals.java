@@ -98,6 +98,9 @@ final class Refusals {
           lasting("(there is|has) no index", "The index is gone."),
           lasting("its RESTORE is unfinished", "The rows would be mixed with those of the backup."),
           lasting("may have finished the interrupted RESTORE", "The rows could be restored twice."),
+          lasting(
+              "interrupted RESTORE of this backup, and was mutated",
+              "The table would differ from the backup."),
           lasting("from an earlier RESTORE of this backup", "Removed rows would come back."),
           lasting(
               "^DUPLICATE_COLUMN |can't add (index|projection) \\w+: it already exists",

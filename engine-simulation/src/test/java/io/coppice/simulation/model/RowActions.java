@@ -110,14 +110,20 @@ final class RowActions {
         .by(RowActions::sendOptimize);
   }
 
-  /** A replica that has not merged its parts can detach them, and attach them as they are. */
+  /**
+   * A replica that has not merged its parts can detach them, and attach them as they are. A shared
+   * replica that may not take the parts of others assigns no merge.
+   */
   private static void sendOptimize(Client client) {
     Machines machines = client.machines;
-    if (machines.kind.storage() == Script.Storage.REPLICATED
-        && (!machines.stopped.isEmpty()
-            || !machines.all.stream()
-                .filter(other -> other != client.machine)
-                .allMatch(client.run::isCurrent))) {
+    boolean lags =
+        machines.kind.storage() == Script.Storage.REPLICATED
+            ? !machines.stopped.isEmpty()
+                || !machines.all.stream()
+                    .filter(other -> other != client.machine)
+                    .allMatch(client.run::isCurrent)
+            : machines.kind.storage() == Script.Storage.SHARED && !machines.stopped.isEmpty();
+    if (lags) {
       client.observed = List.of(Map.of("lagging", 1L));
     }
     client.send();

@@ -22,10 +22,11 @@ import java.util.stream.Stream;
  * mutations, because a mutation runs under the table's present definition.
  *
  * @param commands those that lead from one definition to the other
+ * @param rows the commands of the same statement that change rows
  */
 @Internal
 public record PendingDefaults(
-    TableDefinition before, List<Command> commands, TableDefinition after) {
+    TableDefinition before, List<Command> commands, List<Command> rows, TableDefinition after) {
 
   private static final Set<Alter.Property> EXPRESSIONS =
       Set.of(Alter.Property.DEFAULT, Alter.Property.MATERIALIZED, Alter.Property.ALIAS);
@@ -56,7 +57,12 @@ public record PendingDefaults(
     Set<String> written = footprint(earlier, after).writes();
     // Such a command stores all defaults, which then miss what the later ones write.
     List<Command> afterStoring =
-        earlier.stream().dropWhile(one -> !storesDefaults(one)).skip(1).toList();
+        earlier.stream().noneMatch(this::storesDefaults)
+            ? List.of()
+            : Stream.concat(earlier.stream(), rows.stream())
+                .dropWhile(one -> !storesDefaults(one))
+                .skip(1)
+                .toList();
     Set<String> missed = footprint(afterStoring, after).writes();
     TableDependencies dependencies = TableDependencies.of(after);
     Set<String> used = new HashSet<>(meant.reads());

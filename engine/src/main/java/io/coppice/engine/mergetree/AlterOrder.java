@@ -122,7 +122,10 @@ record AlterOrder(
     earlier.addAll(ofRows(index));
     return !earlier.isEmpty()
         && new PendingDefaults(
-                before, List.of(commands.get(index)), table.definition(after(commands.size())))
+                before,
+                List.of(commands.get(index)),
+                List.of(),
+                table.definition(after(commands.size())))
             .overtaking(earlier)
             .isPresent();
   }

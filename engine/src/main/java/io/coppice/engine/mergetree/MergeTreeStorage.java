@@ -391,7 +391,7 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
       preflight.checkMutation(planned, after, pinned);
     }
     Cancellation.current().check();
-    PendingDefaults defaults = new PendingDefaults(table.definition(), commands, after);
+    PendingDefaults defaults = new PendingDefaults(table.definition(), commands, rows, after);
     try (StatementLock.Held alone = mutating.holdBackOthers()) {
       while (true) {
         table.commits().writeLock().lock();
@@ -445,7 +445,7 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
     TranslationBasis.require(table, settings);
     Alteration alteration = Alteration.of(create(), commands, table.profile(), settings);
     mutating.refuseAffected(commands);
-    new PendingDefaults(table.definition(), commands, table.definition(alteration.create()))
+    new PendingDefaults(table.definition(), commands, rows, table.definition(alteration.create()))
         .refuseOvertaking(mutating.unfinishedCommands());
     // Inserts went on during the first check.
     checkParts(preflight, alteration, commands, rows, settings);

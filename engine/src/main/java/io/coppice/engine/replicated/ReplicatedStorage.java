@@ -875,7 +875,7 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
     // CLEAR takes its turn among the mutations; the rest holds as soon as it is committed.
     List<Command> atOnce =
         shared.stream().filter(command -> !(command instanceof Alter.ClearElement)).toList();
-    finishOvertaken(shared, atOnce, ttlFollows, settings, awaited.limit());
+    finishOvertaken(shared, atOnce, rows, ttlFollows, settings, awaited.limit());
     RowPlaces places = new RowPlaces(table, rows, settings);
     Optional<Alters.Needed> needed =
         places.needed().map(read -> protocol.alters().needed(read, places::notFirst));
@@ -907,7 +907,7 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
             if (refuseEarlyTtl(atOnce, after, unfinished) && ttlFollows) {
               throw ttlBeforeRows();
             }
-            new PendingDefaults(table.definition(), atOnce, after)
+            new PendingDefaults(table.definition(), atOnce, rows, after)
                 .refuseOvertaking(commandsOf(unfinished));
             RowRules.refuseRenamingCleared(commandsOf(unfinished), alteration.mutation());
             lastCheck =
@@ -962,6 +962,7 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
   private void finishOvertaken(
       List<Command> commands,
       List<Command> atOnce,
+      List<Command> rows,
       boolean ttlFollows,
       Map<String, Literal> settings,
       Duration limit) {
@@ -981,7 +982,9 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
     TableDefinition before = table.definition();
     TableDefinition after = definitionAfter(commands, settings);
     boolean all =
-        new PendingDefaults(before, atOnce, after).overtaking(commandsOf(unfinished)).isPresent();
+        new PendingDefaults(before, atOnce, rows, after)
+            .overtaking(commandsOf(unfinished))
+            .isPresent();
     List<String> names = new ArrayList<>();
     unfinished.forEach(
         (name, mutation) -> {
