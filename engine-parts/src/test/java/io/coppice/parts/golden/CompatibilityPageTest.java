@@ -6,31 +6,30 @@ import io.coppice.fixtures.Golden;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.StringJoiner;
 import org.junit.jupiter.api.Test;
 
 /**
- * {@code docs/testing/compatibility.md} says what the golden tests hold. {@code
- * -Dcoppice.pages=write} writes it anew.
+ * The manual says what the golden tests hold. {@code -Dcoppice.pages=write} writes the list in
+ * {@code docs/development/golden-parts.md} anew. The totals in {@code
+ * docs/testing/compatibility.md} are written by hand.
  */
 class CompatibilityPageTest {
   /** What stands before it is written by hand. */
-  private static final String HEADING = "## Parts\n\n";
+  private static final String FIRST_LIST = "\n## Parts that ClickHouse ";
 
   @Test
   void pageSaysWhatTheGoldensShow() throws Exception {
-    Path file = root().resolve("docs/testing/compatibility.md");
+    Path file = root().resolve("docs/development/golden-parts.md");
     String present = Files.readString(file);
-    assertThat(present).contains(HEADING);
-    StringBuilder page =
-        new StringBuilder(present.substring(0, present.indexOf(HEADING)) + HEADING);
-    page.append(
-        "Real engines wrote these parts (`data-fixtures`). `GoldenReadTest` compares their rows with those that the engine printed.\n"
-            + "`GoldenRebuildTest` builds them from the inserted rows, and compares the bytes. `CompatibilityPageTest` writes the tables.\n"
-            + "*Not compared* is a limit of the first test. `GoldenMergeTest` repeats several of those merges and compares the bytes.\n");
+    assertThat(present).contains(FIRST_LIST);
+    StringBuilder page = new StringBuilder(present.substring(0, present.indexOf(FIRST_LIST)));
+    List<String> totals = new ArrayList<>();
     for (Golden.Engine engine : Golden.Engine.values()) {
       int read = 0;
       int rebuilt = 0;
@@ -41,26 +40,25 @@ class CompatibilityPageTest {
         boolean rebuilds = GoldenRebuildTest.rebuilds(golden);
         read += unread.isEmpty() ? 1 : 0;
         rebuilt += rebuilds && exception == null ? 1 : 0;
-        String bytes = !rebuilds ? "" : exception == null ? "equal bytes" : "differs: " + exception;
+        String bytes =
+            !rebuilds ? "not tried" : exception == null ? "equal bytes" : "differs: " + exception;
         byOutcome
             .computeIfAbsent(
                 unread.orElse("yes") + " | " + bytes, any -> new StringJoiner("`, `", "`", "`"))
             .add(golden.name());
       }
-      page.append("\n## ")
-          .append(engine.version())
-          .append("\n\n")
-          .append(Golden.all(engine).size())
-          .append(" goldens, ")
-          .append(read)
-          .append(" read and compared, ")
-          .append(rebuilt)
+      int count = Golden.all(engine).size();
+      page.append(FIRST_LIST + engine.version() + " wrote\n\n")
           .append(
-              " rebuilt to equal bytes.\n\n| read | rebuilt | goldens |\n| --- | --- | --- |\n");
+              "Of these %s parts, Coppice reads %s with the same rows, and rebuilds %s with the same bytes.\n\n"
+                  .formatted(count, read, rebuilt))
+          .append(
+              "| does GoldenReadTest find the same rows? | what GoldenRebuildTest gets | golden parts |\n|---|---|---|\n");
+      totals.add("| %s | %s | %s | %s |".formatted(engine.version(), count, read, rebuilt));
       byOutcome.forEach((outcome, names) -> page.append("| " + outcome + " | " + names + " |\n"));
       System.out.printf(
           "%s: %s goldens, %s read, %s rebuilt to equal bytes%n",
-          engine.version(), Golden.all(engine).size(), read, rebuilt);
+          engine.version(), count, read, rebuilt);
     }
 
     if ("write".equals(System.getProperty("coppice.pages"))) {
@@ -68,8 +66,11 @@ class CompatibilityPageTest {
       Files.writeString(file, page);
     }
     assertThat(Files.readString(file, StandardCharsets.UTF_8))
-        .as("docs/testing/compatibility.md is stale; run this test with -Dcoppice.pages=write")
+        .as("docs/development/golden-parts.md is stale; run this test with -Dcoppice.pages=write")
         .isEqualTo(page.toString());
+    assertThat(Files.readAllLines(root().resolve("docs/testing/compatibility.md")))
+        .as("the totals in docs/testing/compatibility.md")
+        .containsAll(totals);
   }
 
   private static Path root() {

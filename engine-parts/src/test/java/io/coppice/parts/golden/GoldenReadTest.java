@@ -61,20 +61,21 @@ class GoldenReadTest {
   /** Why this test does not compare the rows of a golden: a limit of Coppice, or of the test. */
   static Optional<String> unread(Golden golden) {
     if (golden.name().matches("d_map_buckets.*")) {
-      return Optional.of("no: maps in buckets are not read");
+      return Optional.of("no: Coppice cannot read a Map that is stored in buckets");
     }
     if (golden.name().matches("e_codec_(alp|zxc).*")) {
-      return Optional.of("no: the codec is not supported; the error names it");
+      return Optional.of("no: Coppice lacks the codec, and its error names it");
     }
     if (golden.name().matches("k_lw_update|k_lw_update_(compact|delete|part)")) {
-      return Optional.of("not compared: it reads single parts, without their patches");
+      return Optional.of("not compared: the test reads single parts, without their patches");
     }
     if (golden.createSql().contains(" AggregateFunction(")) {
-      return Optional.of("not compared: `StatesGoldenTest` compares the bytes of states");
+      return Optional.of(
+          "not compared: `StatesGoldenTest` compares the bytes of their aggregate states");
     }
     if (golden.name().matches("[jl]_.*")) {
       return Optional.of(
-          "not compared: it expects the inserted rows, which a merge or TTL may change");
+          "not compared: the test expects the inserted rows, which a merge or TTL may change");
     }
     return Optional.empty();
   }
