@@ -4,7 +4,7 @@ import java.util.Locale;
 
 /**
  * The kinds of findings about one server. Each has a series of the metric {@code coppice_findings},
- * and needs a row in {@code docs/operations/monitoring.md}.
+ * and needs a row in {@code docs/operations/monitoring.md} and steps in {@code troubleshooting.md}.
  */
 public enum FindingKind {
   BROKEN_ENGINE("reasons to open the engine again"),
