@@ -38,9 +38,11 @@ import org.apache.calcite.rex.RexCorrelVariable;
 import org.apache.calcite.rex.RexFieldAccess;
 import org.apache.calcite.rex.RexInputRef;
 import org.apache.calcite.rex.RexNode;
+import org.apache.calcite.rex.RexOver;
 import org.apache.calcite.rex.RexShuttle;
 import org.apache.calcite.rex.RexSubQuery;
 import org.apache.calcite.rex.RexUtil;
+import org.apache.calcite.rex.RexWindow;
 import org.apache.calcite.sql.SqlKind;
 import org.apache.calcite.sql.SqlOperator;
 import org.apache.calcite.sql.fun.SqlStdOperatorTable;
@@ -61,6 +63,7 @@ final class MixedTimes {
           WideTime.TO_WALL);
 
   private static final Set<SqlKind> CHOOSING = Set.of(SqlKind.CASE, SqlKind.COALESCE);
+  private static final Set<SqlKind> NEIGHBOURS = Set.of(SqlKind.LAG, SqlKind.LEAD);
   private static final Set<SqlKind> COMBINING = Set.of(SqlKind.SEARCH, SqlKind.MINUS);
 
   /** What a value is. Where two kinds meet, the result has the later one. */
@@ -142,6 +145,31 @@ final class MixedTimes {
             return call.isA(SqlKind.SEARCH)
                 ? RexUtil.expandSearch(rex, null, written).accept(this)
                 : withOperands(written, one -> as(Kind.INSTANT, one.accept(this), inputs));
+          }
+
+          /** The default of lag or lead is an alternative of its value. */
+          @Override
+          public RexNode visitOver(RexOver written) {
+            RexOver over = (RexOver) super.visitOver(written);
+            List<Kind> kinds = over.operands.stream().map(one -> kind(one, inputs)).toList();
+            if (!over.isA(NEIGHBOURS) || !kinds.containsAll(List.of(Kind.WALL, Kind.INSTANT))) {
+              return over;
+            }
+            RexWindow window = over.getWindow();
+            return rex.makeOver(
+                over.getType(),
+                over.getAggOperator(),
+                over.operands.stream().map(one -> as(Kind.INSTANT, one, inputs)).toList(),
+                window.partitionKeys,
+                window.orderKeys,
+                window.getLowerBound(),
+                window.getUpperBound(),
+                window.getExclude(),
+                window.isRows(),
+                true,
+                false,
+                over.isDistinct(),
+                over.ignoreNulls());
           }
         };
     if (visited instanceof LogicalAsofJoin join) {

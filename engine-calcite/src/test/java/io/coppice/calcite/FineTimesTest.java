@@ -309,12 +309,14 @@ class FineTimesTest {
           List.of(
               "SELECT 6, COALESCE(tz, TIMESTAMP '2026-01-05 08:00:00'), COALESCE(wall, TIMESTAMP '2026-01-05 00:00:00') FROM mixed WHERE id = 5",
               "SELECT 7, x, x FROM (SELECT wall AS x FROM mixed WHERE id < 6 UNION SELECT tz FROM mixed WHERE id < 6) WHERE x IS NOT NULL",
-              "SELECT 8, x, x FROM (SELECT CASE WHEN id = 4 THEN wall ELSE tz END AS x FROM mixed WHERE id < 6) GROUP BY x HAVING count(x) > 0")) {
+              "SELECT 8, x, x FROM (SELECT CASE WHEN id = 4 THEN wall ELSE tz END AS x FROM mixed WHERE id < 6) GROUP BY x HAVING count(x) > 0",
+              "SELECT 9, x, x FROM (SELECT lag(wall, 1, tz) OVER (ORDER BY id) AS x FROM mixed WHERE id = 4)",
+              "SELECT 10, x, x FROM (SELECT lead(tz, 1, wall) OVER (ORDER BY id) AS x FROM mixed WHERE id = 4)")) {
         update(calcite, "INSERT INTO mixed " + query);
       }
     }
     assertThat(standard("SELECT wall, tz FROM mixed WHERE id > 5"))
-        .hasSize(3)
+        .hasSize(5)
         .containsOnly("2026-01-05T00:00|2026-01-05T08:00:00Z");
   }
 

@@ -141,7 +141,21 @@ class ScanSnapshotTest {
       db.run("DROP TABLE a SYNC");
       assertThatThrownBy(() -> db.rowsOfCopies(plan)).hasMessageContaining("is gone");
       assertThatThrownBy(() -> ScanFixture.rows(plan.open(db.allocator)))
-          .isInstanceOfAny(IOException.class, EngineException.class);
+          .isInstanceOf(EngineException.class)
+          .hasMessageContaining("is gone");
+    }
+  }
+
+  @Test
+  void aSplitOfADetachedTableFailsClearly() throws IOException {
+    try (ScanFixture db = new ScanFixture(directory, 0)) {
+      createTables(db);
+      try (ScanPlan plan = db.engine.scanCatalog().newScan("default", "a").plan()) {
+        db.run("DETACH TABLE a", "ATTACH TABLE a", "DROP TABLE a SYNC");
+        assertThatThrownBy(() -> ScanFixture.rows(plan.open(db.allocator)))
+            .isInstanceOf(EngineException.class)
+            .hasMessageContaining("is gone");
+      }
     }
   }
 

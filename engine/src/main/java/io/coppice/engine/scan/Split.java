@@ -18,6 +18,7 @@ import java.io.InvalidObjectException;
 import java.io.ObjectInputStream;
 import java.io.Serializable;
 import java.io.UncheckedIOException;
+import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -161,7 +162,10 @@ public final class Split implements Serializable {
               ? MergedBatches.open(scan.batchRows(MERGE_BATCH_ROWS), spec, slice, limit, allocator)
               : scan.batchRows(spec.batchRows()).limit(limit).open(allocator);
       opened = true;
-      return spec.canonicalUuids() ? Scan.withCanonicalUuids(stream, allocator) : stream;
+      return new SplitStream(
+          spec.canonicalUuids() ? Scan.withCanonicalUuids(stream, allocator) : stream, this::gone);
+    } catch (NoSuchFileException e) {
+      throw gone(e.getFile());
     } finally {
       if (!opened) {
         release.run();
@@ -216,11 +220,15 @@ public final class Split implements Serializable {
         return part;
       }
     }
-    throw EngineException.of(
+    throw gone(directory.describe(ref.name()));
+  }
+
+  private EngineException gone(String path) {
+    return EngineException.of(
         ErrorCode.NO_SUCH_DATA_PART,
         "can't read a split of %s: %s is gone or was replaced; keep the plan open until its splits are read, and give every reader the files under that path",
         spec.table().create().name().text(),
-        directory.describe(ref.name()));
+        path);
   }
 
   @Override
