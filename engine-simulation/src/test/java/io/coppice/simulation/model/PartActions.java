@@ -327,6 +327,7 @@ final class PartActions {
             ? Set.copyOf(table.additions.keySet())
             : table.rows().filter(Row::active).map(Row::serial).collect(Collectors.toSet());
     // A replica copies one partition after another, so an error may leave the second out.
+    // Where the clock chooses the partitions, any row may be in a later one.
     boolean partly =
         table.replicated()
             && !change.acknowledged()
@@ -334,9 +335,9 @@ final class PartActions {
             && change.either();
     table.addFrom(
         source,
-        change.reach().and(row -> !partly || row.partition() == 0),
+        change.reach().and(row -> !partly || table.varies || row.partition() == 0),
         row -> row.withSnapshots(change.scope()),
-        row -> deduplicates && present.contains(row.serial()));
+        row -> (partly && table.varies) || (deduplicates && present.contains(row.serial())));
     if (change.call().partition().isEmpty() && !source.positions.isEmpty()) {
       Inserts.openPosition(change.table());
     }
