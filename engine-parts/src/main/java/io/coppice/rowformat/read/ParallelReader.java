@@ -96,6 +96,12 @@ final class ParallelReader implements BatchReader {
     long consumed;
 
     boolean endsBlock;
+
+    /**
+     * Whether the input failed within the batch. Its rows are then parsed only for their errors.
+     */
+    boolean isCutShort;
+
     RowBatch batch;
     FutureTask<?> task;
 
@@ -142,11 +148,7 @@ final class ParallelReader implements BatchReader {
       cutAhead();
     }
     if (pending.isEmpty()) {
-      if (failure instanceof IOException e) {
-        throw e;
-      } else if (failure instanceof EngineException e) {
-        throw e;
-      }
+      throwFailure();
       begun = true;
       Optional<VectorSchemaRoot> batch = serial.next();
       blockEnds = serial.blockEnds();
@@ -163,6 +165,9 @@ final class ParallelReader implements BatchReader {
         }
       }
       Workers.end(piece.task);
+      if (piece.isCutShort) {
+        throwFailure();
+      }
       piece.parser.endBatch();
       blockEnds = piece.endsBlock;
       return Optional.of(piece.batch.finish());
@@ -171,6 +176,14 @@ final class ParallelReader implements BatchReader {
     } finally {
       piece.dropBatch();
       idle.push(piece);
+    }
+  }
+
+  private void throwFailure() throws IOException {
+    if (failure instanceof IOException e) {
+      throw e;
+    } else if (failure instanceof EngineException e) {
+      throw e;
     }
   }
 
@@ -190,6 +203,7 @@ final class ParallelReader implements BatchReader {
       } catch (IOException | EngineException e) {
         // A bad row before this place comes first.
         failure = e;
+        piece.isCutShort = true;
         cut = true;
       }
       if (piece.rows > 0) {

@@ -8,6 +8,8 @@ import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableSettings.Profile;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.SequenceInputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -69,11 +71,30 @@ class ParallelParsingTest {
     allocator.close();
   }
 
+  /**
+   * @param breaks whether reading fails behind the text
+   */
   private record Input(
-      DataFormat format, TableDefinition table, String text, BatchReader.Options options) {}
+      DataFormat format,
+      TableDefinition table,
+      String text,
+      BatchReader.Options options,
+      boolean breaks) {
+    InputStream open() {
+      InputStream bytes = new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8));
+      InputStream broken =
+          new InputStream() {
+            @Override
+            public int read() throws IOException {
+              throw new IOException("the connection is lost");
+            }
+          };
+      return breaks ? new SequenceInputStream(bytes, broken) : bytes;
+    }
+  }
 
   @Test
-  void threadsChangeNothing() throws IOException {
+  void threadsChangeNothing() {
     List<DataFormat> formats =
         Arrays.stream(DataFormat.values())
             .filter(format -> format.parsesOnThreads() && !format.name().startsWith("JSON"))
@@ -91,6 +112,25 @@ class ParallelParsingTest {
       failedLate += failed && expected.size() > 2 ? 1 : 0;
     }
     assertThat(List.of(whole, failedLate)).allMatch(met -> met > count / 10);
+  }
+
+  /** A shorter batch would end a block that a second try of the insert does not have. */
+  @Test
+  void anInputThatBreaksGivesOnlyWholeBatches() {
+    TableDefinition table =
+        TableDefinition.parse(
+            "CREATE TABLE t (a String) ENGINE = MergeTree ORDER BY a", Profile.MODERN);
+    String word = "w".repeat(1000);
+    BatchReader.Options options = BatchReader.Options.DEFAULT.within(400, BatchReader.Segment.NONE);
+    for (DataFormat format : List.of(DataFormat.CSV, DataFormat.TSV, DataFormat.JSON_EACH_ROW)) {
+      String row = format == DataFormat.JSON_EACH_ROW ? "{\"a\":\"" + word + "\"}\n" : word + "\n";
+      for (String text : List.of(row.repeat(1300), row.repeat(1600) + row.substring(0, 9))) {
+        Input input = new Input(format, table, text, options, true);
+        List<String> expected = read(input, 1);
+        assertThat(expected).hasSizeGreaterThan(3).endsWith("error: the connection is lost");
+        assertThat(read(input, 3).equals(expected)).as("%s of %s", format, text.length()).isTrue();
+      }
+    }
   }
 
   private static Input draw(SplittableRandom random, List<DataFormat> formats) {
@@ -143,7 +183,8 @@ class ParallelParsingTest {
             usual.surroundings(),
             settings,
             List.of(),
-            new BatchReader.Segment(1 + random.nextInt(30), 1 + random.nextInt(400))));
+            new BatchReader.Segment(1 + random.nextInt(30), 1 + random.nextInt(400))),
+        false);
   }
 
   private static <T> T pick(SplittableRandom random, List<T> choices) {
@@ -151,7 +192,7 @@ class ParallelParsingTest {
   }
 
   /** Each batch, note and error in its order. */
-  private List<String> read(Input input, int threadCount) throws IOException {
+  private List<String> read(Input input, int threadCount) {
     List<String> events = new ArrayList<>();
     BatchReader.Options given = input.options();
     BatchReader.Options options =
@@ -164,13 +205,7 @@ class ParallelParsingTest {
             List.of(),
             given.segment());
     try (BatchReader reader =
-        BatchReader.open(
-                input.format(),
-                new ByteArrayInputStream(input.text().getBytes(StandardCharsets.UTF_8)),
-                "input",
-                input.table(),
-                options,
-                allocator)
+        BatchReader.open(input.format(), input.open(), "input", input.table(), options, allocator)
             .on(threads, threadCount)) {
       for (Optional<VectorSchemaRoot> next; (next = reader.next()).isPresent(); ) {
         try (VectorSchemaRoot batch = next.get()) {
@@ -179,6 +214,8 @@ class ParallelParsingTest {
       }
     } catch (EngineException e) {
       events.add("error " + e.code() + ": " + e.getMessage());
+    } catch (IOException e) {
+      events.add("error: " + e.getMessage());
     }
     return events;
   }
