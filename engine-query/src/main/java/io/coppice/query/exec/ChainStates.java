@@ -76,6 +76,12 @@ final class ChainStates implements GroupRows.States, GroupingSink.Owner {
   /** Negative unless the rows come in runs. */
   private long expectedRows = -1;
 
+  /**
+   * Whether a table has kept its keys. Timing decides which later runs get one, so the states of
+   * all of them are then copied alike: a copy may round or sample differently.
+   */
+  private boolean keepsKeys;
+
   private long limitBytes;
   private int pieceRows = Integer.MAX_VALUE;
 
@@ -298,7 +304,7 @@ final class ChainStates implements GroupRows.States, GroupingSink.Owner {
 
   /** Takes over the states of a run, whose tables then serve another one. */
   private void merge(GroupStates later) {
-    if (few == null && !later.hasKeptKeys()) {
+    if (few == null && !keepsKeys) {
       few = later;
       few.use(resources, limitBytes / 8);
       return;
@@ -310,6 +316,7 @@ final class ChainStates implements GroupRows.States, GroupingSink.Owner {
       }
       if (later.ordered()) {
         few.takeRun(later);
+        keepsKeys |= later.hasKeptKeys();
       }
     } catch (RuntimeException | Error e) {
       later.close();

@@ -120,6 +120,25 @@ class ThreadsPropertyTest {
     }
   }
 
+  /** Timing decides whether the first run behind the partitions gets a table with kept keys. */
+  @Test
+  void statesAreTheSameWhenRepeatedKeysGiveWayToPartitions() throws IOException {
+    Session session = session("min_insert_block_size_rows = 3000000");
+    session.update("CREATE TABLE burst (k UInt32, x UInt32) ENGINE = MergeTree ORDER BY tuple()");
+    // A run has 262,144 rows. One has only new keys, and the next overfills the sample of key 0.
+    session.update(
+        "INSERT INTO burst WITH intDiv(number, 262144) AS run SELECT multiIf(run = 6, number,"
+            + " run = 7 AND number % 10 = 0, 0, number % 301), number FROM numbers(2400000)");
+    String query =
+        "SELECT sum(cityHash64(k, toString(sample), spread, total)) FROM (SELECT k,"
+            + " medianState(if(k = 0, x, NULL)) AS sample, varPop(x / 3) AS spread,"
+            + " sumKahan(x / 3) AS total FROM burst GROUP BY k) WHERE k < 301 OR spread < 0";
+    String alone = answer(query, "max_threads = 1");
+    for (int threads : new int[] {2, 3, 2, 3}) {
+      assertThat(answer(query, "max_threads = " + threads)).isEqualTo(alone);
+    }
+  }
+
   private void check(String query, Random random, String context) throws Exception {
     String alone = answer(query, "max_threads = 1");
     assertThat(sorted(alone).equals(sorted(answer(query, IN_BATCHES))))
