@@ -315,7 +315,8 @@ final class ChainStates implements GroupRows.States, GroupingSink.Owner {
         few.use(resources, limitBytes / 8);
       }
       if (later.ordered()) {
-        few.takeRun(later);
+        // Rows that go into a table keep the samples and roundings of earlier releases.
+        few.takeRun(later, !resources.read().mayStoreRows());
         keepsKeys |= later.hasKeptKeys();
       }
     } catch (RuntimeException | Error e) {

@@ -210,11 +210,12 @@ public final class GroupStates implements BatchSink {
    * Adds the states of a run, and clears them for a later one. If most of their keys were known
    * here, they keep these. The result is the same, because each kept key has its place here.
    */
-  void takeRun(GroupStates later) {
+  void takeRun(GroupStates later, boolean mayKeepKeys) {
     int before = count();
     add(later);
     int usedCount = later.usedCount();
-    if (groups != null
+    if (mayKeepKeys
+        && groups != null
         && Threshold.GROUP_KEPT_KEYS.isReachedBy(usedCount)
         && count() - before <= usedCount / 2
         && usedCount >= later.count() / 2) {
