@@ -38,27 +38,32 @@ public final class ChangeKeys {
       KEYS.flag(
               "coppice_ignore_persistent",
               false,
-              "Ignores persistent = 0 in a new definition, so that the table keeps its rows at a restart. A copy by AS without an ENGINE is like its source.")
+              "A new table ignores persistent = 0 in its definition, and keeps its rows"
+                  + " across a restart. CREATE TABLE … AS without an ENGINE copies the behaviour"
+                  + " of its source instead.")
           .with(SettingKey.Trait.OWN)
           .with(SettingKey.Trait.COMPLETES_DEFINITION);
   public static final SettingKey<Boolean> STOP_REFRESHABLE_MATERIALIZED_VIEWS_ON_STARTUP =
       KEYS.flag(
               "stop_refreshable_materialized_views_on_startup",
               false,
-              "A new refreshable view waits for SYSTEM START VIEW. In the profile default of a server's configuration, it holds for each view that the server opens.")
+              "A new refreshable view does not refresh until SYSTEM START VIEW. If the"
+                  + " server's profile named default has this setting, it also applies to every"
+                  + " view when the server starts.")
           .with(SettingKey.Trait.READONLY_MAY_CHANGE);
   public static final SettingKey<Boolean> MATERIALIZE_TTL_AFTER_MODIFY =
       KEYS.flag(
           "materialize_ttl_after_modify",
           true,
-          "A changed TTL is applied to the parts that are there. With 0 it waits for their"
-              + " merges.");
+          "MODIFY TTL applies the new rule to the existing parts at once. With 0, they"
+              + " follow it when they are next merged.");
   public static final SettingKey<Boolean> ALLOW_SUSPICIOUS_TTL_EXPRESSIONS =
       KEYS.flag(
           "allow_suspicious_ttl_expressions",
           false,
-          "Allows a TTL rule that moves parts to an unknown disk or volume. Such a rule moves"
-              + " nothing. Also allows a GROUP BY that computes a column of a key, or whose values would change with each merge.");
+          "Allows a TTL rule that moves parts to an unknown disk or volume, and so moves"
+              + " nothing. Also allows a TTL GROUP BY that computes a key column, or whose"
+              + " values would change with each merge.");
   public static final SettingKey<Boolean> DATABASE_ATOMIC_WAIT_FOR_DROP_AND_DETACH_SYNCHRONOUSLY =
       KEYS.flag(
               "database_atomic_wait_for_drop_and_detach_synchronously",
@@ -77,30 +82,33 @@ public final class ChangeKeys {
       KEYS.count(
           "mutations_sync",
           1,
-          "Who must finish a mutation before it returns; the values are those of alter_sync.");
+          "Who must finish a mutation before its statement returns: 0 nobody, 1 this"
+              + " replica, 2 all replicas, 3 the active ones.");
   public static final SettingKey<Boolean> ALLOW_NONDETERMINISTIC_MUTATIONS =
       KEYS.flag(
           "allow_nondeterministic_mutations",
           false,
-          "A mutation may use virtual columns whose values can change first.");
+          "Allows a mutation to choose rows by virtual columns such as _part, even if a"
+              + " merge or another command could change their values first.");
   public static final SettingKey<Long> LIGHTWEIGHT_DELETES_SYNC =
       KEYS.count(
               "lightweight_deletes_sync",
               1,
-              "Who must finish a DELETE FROM before it returns; the values are those of"
-                  + " alter_sync.")
+              "Who must finish a DELETE FROM before it returns: 0 nobody, 1 this replica, 2"
+                  + " all replicas, 3 the active ones.")
           .clickHouseDefault("2");
   public static final SettingKey<Long> REPLICATION_WAIT_FOR_INACTIVE_REPLICA_TIMEOUT =
       KEYS.signed(
           "replication_wait_for_inactive_replica_timeout",
           120,
-          "Seconds that a statement waits for replicas that lag; negative for no limit.");
+          "The number of seconds that a statement waits for replicas that lag. A"
+              + " negative value means no limit.");
   public static final SettingKey<Boolean> FLATTEN_NESTED =
       KEYS.flag(
           "flatten_nested",
           true,
-          "A new Nested column becomes an array for each of its elements; else it is one array of"
-              + " tuples.");
+          "A new Nested column becomes an array for each of its elements. With 0, it is"
+              + " one array of tuples.");
 
   public static final SettingKey<Boolean> ENABLE_LIGHTWEIGHT_UPDATE =
       KEYS.flag("enable_lightweight_update", true, "Allows UPDATE … SET.")
@@ -110,8 +118,9 @@ public final class ChangeKeys {
           "lightweight_delete_mode",
           "LightweightDeleteMode",
           "alter_update|lightweight_update|lightweight_update_force",
-          "Whether DELETE FROM is a mutation, writes patch parts where it can, or fails where it"
-              + " cannot.");
+          "How DELETE FROM works. alter_update runs a mutation. lightweight_update"
+              + " writes patch parts where it can, and runs a mutation elsewhere."
+              + " lightweight_update_force fails where it cannot write patch parts.");
   public static final SettingKey<Boolean> OPTIMIZE_SKIP_MERGED_PARTITIONS =
       KEYS.flag(
           "optimize_skip_merged_partitions",
@@ -126,8 +135,8 @@ public final class ChangeKeys {
       KEYS.seconds(
               "orphaned_objects_min_age_seconds",
               86_400,
-              "Younger objects are left out by system.orphaned_objects and SYSTEM DROP ORPHANED"
-                  + " OBJECTS.")
+              "system.orphaned_objects and SYSTEM DROP ORPHANED OBJECTS ignore S3 objects"
+                  + " that are younger than this.")
           .with(SettingKey.Trait.OWN);
   public static final SettingKey<Boolean> TRAVERSE_SHADOW_REMOTE_DATA_PATHS =
       KEYS.flag(
@@ -139,29 +148,34 @@ public final class ChangeKeys {
       KEYS.flag(
               "coppice_allow_row_loss",
               false,
-              "A replica or a spool is dropped at once, even if it has the last copy of rows. ATTACH takes a copy whose rows may be back. A partition is"
-                  + " copied from a replica that lacks some of its rows. POPULATE and CREATE OR REPLACE from other servers ignore running inserts. The subquery of a mutation ignores earlier changes that are unfinished. TRUNCATE and ALTER ignore the asynchronous inserts of other replicas. Beside ClickHouse or an earlier release, a large drop deletes deduplication ids before its commit.")
+              "Forces a statement that was refused because it could lose or double rows. Set"
+                  + " it only for that statement, after you have read its error. The table of"
+                  + " forcing settings on this page lists the cases.")
           .with(SettingKey.Trait.OWN);
 
   public static final SettingKey<Boolean> COPPICE_ALLOW_VALUE_LOSS =
       KEYS.flag(
               "coppice_allow_value_loss",
               false,
-              "MODIFY COLUMN and ATTACH convert stored values even if they wrap, lose digits or become NULL. A query writes and uses states of avg whose sums wrap.")
+              "Forces a statement that was refused because it could change or lose stored"
+                  + " values. Set it only for that statement, after you have read its error. The"
+                  + " table of forcing settings on this page lists the cases.")
           .with(SettingKey.Trait.OWN);
 
   public static final SettingKey<String> COPPICE_TRANSLATION_BASIS =
       KEYS.text(
               "coppice_translation_basis",
               "",
-              "Hashes of the columns and constraints for which a standard statement was translated. Only servers set it.")
+              "Internal: tells other servers for which columns and constraints a standard"
+                  + " SQL statement was checked. Do not set it.")
           .with(SettingKey.Trait.OWN, SettingKey.Trait.NOT_SENT_WITH_QUERY);
 
   public static final SettingKey<Boolean> COPPICE_ALLOW_FILL_ON_EACH_REPLICA =
       KEYS.flag(
               "coppice_allow_fill_on_each_replica",
               false,
-              "AS SELECT and POPULATE run ON CLUSTER even if each replica of the new table adds the rows.")
+              "Allows CREATE … AS SELECT and POPULATE with ON CLUSTER for a replicated"
+                  + " table. Each replica then inserts the rows, which can double them.")
           .with(SettingKey.Trait.OWN);
   public static final SettingKey<Boolean> ALLOW_REPLACE_PARTITION_FROM_EMPTY_SOURCE =
       KEYS.flag(
@@ -180,27 +194,31 @@ public final class ChangeKeys {
       KEYS.flag(
               "coppice_shard_move_ignores_sharding_key",
               false,
-              "MOVE PARTITION TO SHARD also moves rows that a Distributed table has placed by their"
-                  + " columns.")
+              "Allows MOVE PARTITION TO SHARD although a Distributed table places the rows"
+                  + " by a sharding key. Queries that rely on that key can then miss the moved rows.")
           .with(SettingKey.Trait.OWN);
 
   public static final SettingKey<Boolean> IMPLICIT_TRANSACTION =
       KEYS.flag(
           "implicit_transaction",
           false,
-          "A statement that changes rows outside a transaction runs in one of its own.");
+          "Each statement that changes rows outside a transaction runs in a transaction"
+              + " of its own.");
   public static final SettingKey<Duration> COPPICE_TRANSACTION_IDLE_TIMEOUT =
       KEYS.seconds(
               "coppice_transaction_idle_timeout",
               600,
-              "A transaction fails when it has run no statement for so long. With 0 it never does.")
+              "A transaction fails when it has run no statement for this many seconds. 0"
+                  + " means no limit.")
           .with(SettingKey.Trait.OWN);
 
   public static final SettingKey<Boolean> COPPICE_ALLOW_PARTIAL_TRANSACTIONS =
       KEYS.flag(
               "coppice_allow_partial_transactions",
               false,
-              "A replica or a read-only engine answers although it may have only a part of a transaction. A transaction stores its new inserts although the tables have its others.")
+              "Allows a query on a replica or a read-only engine that may have only a part"
+                  + " of a transaction. Also allows a COMMIT of which deduplication drops some"
+                  + " inserts and keeps the rest.")
           .with(SettingKey.Trait.OWN);
 
   public static final SettingKey<Boolean> DATA_TYPE_DEFAULT_NULLABLE =
@@ -237,7 +255,8 @@ public final class ChangeKeys {
       KEYS.flag(
               "create_index_ignore_unique",
               false,
-              "CREATE UNIQUE INDEX makes a skip index, which checks nothing.")
+              "CREATE UNIQUE INDEX creates an ordinary skip index, which does not enforce"
+                  + " uniqueness. With 0, the statement is refused.")
           .with(COMPLETES_DEFINITION, NOT_SENT_WITH_QUERY);
 
   public static final SettingKey<Boolean> ENABLE_LIGHTWEIGHT_DELETE =

@@ -18,19 +18,22 @@ public final class ClusterKeys {
       KEYS.flag(
               "distributed_foreground_insert",
               false,
-              "An insert into a Distributed table returns when all shards have its rows, instead of when the spool has them.")
+              "An insert into a Distributed table returns when all shards have stored its"
+                  + " rows. With 0, it returns when the rows are queued on the local disk.")
           .alias("insert_distributed_sync");
   public static final SettingKey<Long> DISTRIBUTED_BACKGROUND_INSERT_TIMEOUT =
       KEYS.count(
               "distributed_background_insert_timeout",
               0,
-              "Seconds after which a foreground insert fails; 0 for no limit.")
+              "The number of seconds after which a foreground insert fails. 0 means no limit.")
           .alias("insert_distributed_timeout");
   public static final SettingKey<Long> INSERT_SHARD_ID =
       KEYS.count(
           "insert_shard_id",
           0,
-          "The shard that gets all rows, in the foreground; 0 to divide them by the key.");
+          "The number of the shard that gets all rows of an insert into a Distributed"
+              + " table. The insert waits for that shard. With 0, the sharding key divides the"
+              + " rows.");
   public static final SettingKey<Boolean> INSERT_DISTRIBUTED_ONE_RANDOM_SHARD =
       KEYS.flag(
           "insert_distributed_one_random_shard",
@@ -40,44 +43,55 @@ public final class ClusterKeys {
       KEYS.flag(
           "use_compact_format_in_distributed_parts_names",
           true,
-          "The directories of a spool are named by shard and replica. With 0 they are named by address and password.");
+          "The directories in which a Distributed table queues rows are named by shard"
+              + " and replica number. With 0, they are named by address and password.");
   public static final SettingKey<Long> MAX_DISTRIBUTED_DEPTH =
-      KEYS.count("max_distributed_depth", 5, "Distributed tables that rows or a query may pass.")
+      KEYS.count(
+              "max_distributed_depth",
+              5,
+              "The most Distributed tables through which an insert or a query may be forwarded.")
           .with(SENT_WITH_ROWS);
   public static final SettingKey<Boolean> PREFER_LOCALHOST_REPLICA =
-      KEYS.flag("prefer_localhost_replica", true, "A local replica is read and written directly.");
+      KEYS.flag(
+          "prefer_localhost_replica",
+          true,
+          "If this server is a replica of a shard, a Distributed table reads and writes"
+              + " it directly, without the network.");
   public static final SettingKey<String> LOAD_BALANCING =
       KEYS.choice(
               "load_balancing",
               "LoadBalancing",
               "random|in_order|first_or_random|round_robin|nearest_hostname|hostname_levenshtein_distance|hostname_longest_common_prefix|hostname_longest_common_suffix",
-              "The order in which replicas are tried. It is random for all values but in_order and first_or_random.")
+              "The order in which the replicas of a shard are tried. Coppice follows"
+                  + " in_order and first_or_random, and treats all other values as random.")
           .refusing(ErrorCode.UNKNOWN_LOAD_BALANCING);
   public static final SettingKey<Duration> CONNECT_TIMEOUT_WITH_FAILOVER_MS =
       KEYS.millis(
           "connect_timeout_with_failover_ms",
           1000,
-          "The time to connect to a replica; 0 for no limit.");
+          "The time to connect to a replica. 0 means no limit.");
   public static final SettingKey<Duration> CONNECT_TIMEOUT_WITH_FAILOVER_SECURE_MS =
       KEYS.millis(
           "connect_timeout_with_failover_secure_ms",
           1000,
-          "The time to connect to a replica with TLS; 0 for no limit.");
+          "The time to connect to a replica with TLS. 0 means no limit.");
   public static final SettingKey<Duration> HANDSHAKE_TIMEOUT_MS =
       KEYS.millis(
           "handshake_timeout_ms",
           10_000,
-          "The time for a replica's answer to the login; 0 for no limit.");
+          "The time for a replica's answer to the login. 0 means no limit.");
   public static final SettingKey<Long> CONNECTIONS_WITH_FAILOVER_MAX_TRIES =
       KEYS.count(
           "connections_with_failover_max_tries",
           3,
-          "Rounds in which the replicas of a shard are tried.");
+          "How many times each replica of a shard is tried before the shard counts as"
+              + " unavailable.");
   public static final SettingKey<Long> MAX_REPLICA_DELAY_FOR_DISTRIBUTED_QUERIES =
       KEYS.count(
           "max_replica_delay_for_distributed_queries",
           300,
-          "Seconds of delay at which a query avoids a replica; 0 for no limit. With 0 a query also ignores partitions that move between shards.");
+          "A query avoids a replica that lags by this many seconds. With 0, it accepts"
+              + " any lag, and also does not check for partitions that are moving between shards.");
   public static final SettingKey<Boolean> FALLBACK_TO_STALE_REPLICAS_FOR_DISTRIBUTED_QUERIES =
       KEYS.flag(
           "fallback_to_stale_replicas_for_distributed_queries",
@@ -109,14 +123,17 @@ public final class ClusterKeys {
       KEYS.count(
               "distributed_group_by_no_merge",
               0,
-              "1 and 2 leave all grouping to the shards. With 2 the initiator applies ORDER BY and LIMIT.")
+              "With 1 or 2, the server that received the query does not merge the groups of"
+                  + " different shards. With 2, it still applies ORDER BY and LIMIT.")
           .with(CHANGES_CLAUSES, CHANGES_ROWS, NOT_SENT_WITH_QUERY);
   public static final SettingKey<String> DISTRIBUTED_PRODUCT_MODE =
       KEYS.choice(
               "distributed_product_mode",
               "DistributedProductMode",
               "deny|local|global|allow",
-              "What a Distributed table inside IN or JOIN means on the shards.")
+              "What the shards do with a Distributed table inside IN or JOIN: deny refuses"
+                  + " it, local reads each shard's own table, global adds GLOBAL, and allow lets"
+                  + " each shard query all shards.")
           .refusing(ErrorCode.UNKNOWN_DISTRIBUTED_PRODUCT_MODE)
           .with(CHANGES_CLAUSES, CHANGES_ROWS);
   public static final SettingKey<Boolean> PREFER_GLOBAL_IN_AND_JOIN =
@@ -129,12 +146,13 @@ public final class ClusterKeys {
       KEYS.count(
           "table_function_remote_max_addresses",
           1000,
-          "Addresses that the pattern of remote() may stand for.");
+          "The most addresses to which the pattern of remote() may expand.");
   public static final SettingKey<Long> DISTRIBUTED_DDL_TASK_TIMEOUT =
       KEYS.signed(
           "distributed_ddl_task_timeout",
           180,
-          "Seconds that ON CLUSTER waits for the hosts; 0 for no wait, negative for no limit.");
+          "The number of seconds that ON CLUSTER waits for the hosts. 0 means no wait,"
+              + " and a negative value no limit.");
   public static final SettingKey<String> DISTRIBUTED_DDL_OUTPUT_MODE =
       KEYS.choice(
           "distributed_ddl_output_mode",
@@ -145,12 +163,14 @@ public final class ClusterKeys {
       KEYS.count(
           "distributed_ddl_entry_format_version",
           5,
-          "The version of the entries that ON CLUSTER writes; 1 for ClickHouse 18.16.");
+          "The format version in which ON CLUSTER writes statements to ZooKeeper. Use 1"
+              + " if the cluster has ClickHouse 18.16.");
   public static final SettingKey<Long> DATABASE_REPLICATED_INITIAL_QUERY_TIMEOUT_SEC =
       KEYS.count(
           "database_replicated_initial_query_timeout_sec",
           300,
-          "Seconds that DDL in a Replicated database waits for earlier statements, and then for its own run on this replica.");
+          "The number of seconds that DDL in a Replicated database waits for earlier"
+              + " statements, and then for its own run on this replica.");
   public static final SettingKey<Boolean> DATABASE_REPLICATED_ALWAYS_DETACH_PERMANENTLY =
       KEYS.flag(
           "database_replicated_always_detach_permanently",
@@ -165,24 +185,29 @@ public final class ClusterKeys {
       KEYS.count(
           "database_replicated_allow_explicit_uuid",
           0,
-          "The UUID of a new table in a Replicated database is refused (0), replaced (2) or used (1, 3).");
+          "What happens if CREATE TABLE in a Replicated database gives a UUID: 0 refuses"
+              + " it, 2 replaces it with a new one, and 1 or 3 uses it.");
   public static final SettingKey<Long> DATABASE_REPLICATED_ALLOW_REPLICATED_ENGINE_ARGUMENTS =
       KEYS.count(
           "database_replicated_allow_replicated_engine_arguments",
           0,
-          "The path and replica name of a new table in a Replicated database are refused (0), replaced by the defaults (2) or used (1, 3).");
+          "What happens if CREATE TABLE in a Replicated database gives a ZooKeeper path"
+              + " and a replica name: 0 refuses them, 2 replaces them with the defaults, and 1"
+              + " or 3 uses them.");
   public static final SettingKey<Boolean> COPPICE_DDL_FIRST_SHARD_FIRST =
       KEYS.flag(
               "coppice_ddl_first_shard_first",
               false,
-              "ON CLUSTER runs on the initiator's shard first, and on the others only if it succeeds there.")
+              "An ON CLUSTER statement runs first on the shard of the server that received"
+                  + " it. It runs on the other shards only if it succeeds there.")
           .with(OWN);
 
   public static final SettingKey<Boolean> IGNORE_ON_CLUSTER_FOR_REPLICATED_DATABASE =
       KEYS.flag(
               "ignore_on_cluster_for_replicated_database",
               false,
-              "ON CLUSTER is ignored for a table of a Replicated database; else it is an error.")
+              "ON CLUSTER is ignored for a table of a Replicated database. With 0, it is an"
+                  + " error.")
           .with(READONLY_MAY_CHANGE);
 
   public static final SettingKey<Boolean> DATABASE_REPLICATED_ENFORCE_SYNCHRONOUS_SETTINGS =

@@ -14,7 +14,8 @@ public final class FileKeys {
           "schema_inference_mode",
           "SchemaInferenceMode",
           "default|union",
-          "Whether the columns of several files are inferred from a sample of them, or from all.");
+          "How the columns of several files are inferred: default reads a sample of the"
+              + " files, and union reads all of them.");
   public static final SettingKey<Boolean> INPUT_FORMAT_PARQUET_FILTER_PUSH_DOWN =
       KEYS.flag(
           "input_format_parquet_filter_push_down",
@@ -36,7 +37,8 @@ public final class FileKeys {
       KEYS.flag(
           "input_format_parquet_use_offset_index",
           true,
-          "Skipped pages of Parquet are passed by their offsets, and not fetched.");
+          "The Parquet reader uses the offset index to jump over skipped pages, so that"
+              + " they are not fetched.");
 
   public static final SettingKey<Boolean> ENGINE_FILE_EMPTY_IF_NOT_EXISTS =
       KEYS.flag(
@@ -47,7 +49,7 @@ public final class FileKeys {
       KEYS.flag(
           "engine_file_skip_empty_files",
           false,
-          "file() passes over files without bytes, which Parquet and Arrow refuse.");
+          "file() skips empty files. With 0, an empty Parquet or Arrow file is an error.");
   public static final SettingKey<Boolean> ENGINE_FILE_TRUNCATE_ON_INSERT =
       KEYS.flag(
           "engine_file_truncate_on_insert",
@@ -59,12 +61,10 @@ public final class FileKeys {
           false,
           "An INSERT into file() that cannot append writes name.1.ext, name.2.ext and so on.");
   public static final SettingKey<Boolean> S3_SKIP_EMPTY_FILES =
-      KEYS.flag("s3_skip_empty_files", true, "s3() passes over objects without bytes.");
+      KEYS.flag("s3_skip_empty_files", true, "s3() skips empty objects.");
   public static final SettingKey<Boolean> S3_IGNORE_FILE_DOESNT_EXIST =
       KEYS.flag(
-          "s3_ignore_file_doesnt_exist",
-          false,
-          "s3() passes over a named object that does not exist.");
+          "s3_ignore_file_doesnt_exist", false, "s3() skips a named object that does not exist.");
   public static final SettingKey<Boolean> S3_THROW_ON_ZERO_FILES_MATCH =
       KEYS.flag(
           "s3_throw_on_zero_files_match",
@@ -83,14 +83,15 @@ public final class FileKeys {
           "file_like_engine_default_partition_strategy",
           "FileLikeEngineDefaultPartitionStrategy",
           "hive|wildcard",
-          "The layout of an INSERT into s3() with PARTITION BY whose URL has no {_partition_id}.");
+          "How INSERT INTO FUNCTION s3() with PARTITION BY names its files if the URL"
+              + " has no {_partition_id}. hive writes directories named key=value.");
   public static final SettingKey<Boolean> ENGINE_URL_SKIP_EMPTY_FILES =
-      KEYS.flag("engine_url_skip_empty_files", false, "url() passes over responses without bytes.");
+      KEYS.flag("engine_url_skip_empty_files", false, "url() skips empty responses.");
   public static final SettingKey<Boolean> HTTP_SKIP_NOT_FOUND_URL_FOR_GLOBS =
       KEYS.flag(
           "http_skip_not_found_url_for_globs",
           true,
-          "url() passes over the addresses of a pattern that answer 404.");
+          "url() skips the addresses of a pattern that answer with HTTP status 404.");
   public static final SettingKey<Boolean> ENABLE_URL_ENCODING =
       KEYS.flag(
               "enable_url_encoding",

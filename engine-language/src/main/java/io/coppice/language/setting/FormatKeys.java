@@ -18,34 +18,38 @@ public final class FormatKeys {
               "output_format_parquet_compression_method",
               "ParquetCompression",
               "zstd|none|snappy|lz4|gzip|brotli",
-              "The codec of the pages of Parquet. A file with brotli is not written.")
+              "The compression of Parquet files that are written. Writing with brotli is refused.")
           .with(ANY_CASE);
   public static final SettingKey<Long> OUTPUT_FORMAT_PARQUET_ROW_GROUP_SIZE =
       KEYS.count(
           "output_format_parquet_row_group_size",
           1_000_000,
-          "Rows of a row group of Parquet. More: smaller files, more memory.");
+          "The number of rows in a row group of Parquet. Larger groups give smaller"
+              + " files, and need more memory.");
   public static final SettingKey<Boolean> INPUT_FORMAT_SKIP_UNKNOWN_FIELDS =
       KEYS.flag(
           "input_format_skip_unknown_fields",
           true,
-          "Columns of the input that the table does not have are skipped; else they are an error.");
+          "Columns of the input that the table does not have are skipped. With 0, they"
+              + " are an error.");
   public static final SettingKey<Boolean> INPUT_FORMAT_NULL_AS_DEFAULT =
       KEYS.flag(
               "input_format_null_as_default",
               true,
-              "NULL for a column that is not Nullable stands for its default; else it is an error.")
+              "NULL for a column that is not Nullable stands for its default. With 0, it is"
+                  + " an error.")
           .with(CHANGES_VALUES);
   public static final SettingKey<Boolean> INPUT_FORMAT_DEFAULTS_FOR_OMITTED_FIELDS =
       KEYS.flag(
           "input_format_defaults_for_omitted_fields",
           true,
-          "Missing values are filled by DEFAULT expressions; else by the default of the type.");
+          "Missing values are filled by DEFAULT expressions; with 0, by the default of"
+              + " the type.");
   public static final SettingKey<Boolean> INPUT_FORMAT_VALUES_INTERPRET_EXPRESSIONS =
       KEYS.flag(
           "input_format_values_interpret_expressions",
           true,
-          "What is not a literal in VALUES is read as an expression; else it is an error.");
+          "What is not a literal in VALUES is read as an expression. With 0, it is an error.");
   public static final SettingKey<Boolean> INPUT_FORMAT_CSV_EMPTY_AS_DEFAULT =
       KEYS.flag(
           "input_format_csv_empty_as_default",
@@ -80,19 +84,20 @@ public final class FormatKeys {
       KEYS.float32(
           "input_format_allow_errors_ratio",
           0,
-          "More bad rows are skipped while they are at most this share of the rows so far.");
+          "Bad rows beyond input_format_allow_errors_num are still skipped, as long as"
+              + " they are at most this share of the rows read so far.");
   public static final SettingKey<Boolean> INPUT_FORMAT_CSV_SKIP_TRAILING_EMPTY_LINES =
       KEYS.flag(
           "input_format_csv_skip_trailing_empty_lines",
           false,
-          "Empty lines at the end of CSV with one column are not rows. With more columns they never"
-              + " are.");
+          "Empty lines at the end of CSV with one column are skipped. With several"
+              + " columns they are always skipped.");
   public static final SettingKey<Boolean> INPUT_FORMAT_TSV_SKIP_TRAILING_EMPTY_LINES =
       KEYS.flag(
           "input_format_tsv_skip_trailing_empty_lines",
           false,
-          "Empty lines at the end of TSV with one column are not rows. With more columns they never"
-              + " are.");
+          "Empty lines at the end of TSV with one column are skipped. With several"
+              + " columns they are always skipped.");
   public static final SettingKey<Boolean> INPUT_FORMAT_CSV_ALLOW_VARIABLE_NUMBER_OF_COLUMNS =
       KEYS.flag(
           "input_format_csv_allow_variable_number_of_columns",
@@ -107,8 +112,8 @@ public final class FormatKeys {
       KEYS.flag(
           "input_format_tsv_crlf_end_of_line",
           false,
-          "Lines of TSV may end with carriage return and line feed. Unless set, it is detected from"
-              + " the first lines.");
+          "Lines of TSV may end with carriage return and line feed. If the setting is"
+              + " not given, this is detected from the first lines.");
   public static final SettingKey<Boolean> INPUT_FORMAT_TSV_EMPTY_AS_DEFAULT =
       KEYS.flag(
           "input_format_tsv_empty_as_default",
@@ -119,24 +124,25 @@ public final class FormatKeys {
       KEYS.text(
           "schema_inference_hints",
           "",
-          "Columns whose types are not inferred, as in a CREATE TABLE: zip String, n UInt8.");
+          "Gives the types of some columns, which are then not inferred. Write them as"
+              + " in CREATE TABLE, for example: zip String, n UInt8.");
   public static final SettingKey<Boolean> INPUT_FORMAT_TRY_INFER_INTEGERS =
       KEYS.flag(
               "input_format_try_infer_integers",
               true,
-              "Numbers without a fraction are inferred as integers; else as Float64.")
+              "Numbers without a fraction are inferred as integers; with 0, as Float64.")
           .with(CHANGES_VALUES);
   public static final SettingKey<Boolean> INPUT_FORMAT_TRY_INFER_DATES =
       KEYS.flag(
               "input_format_try_infer_dates",
               true,
-              "Dates are inferred as Date or Date32; else as String.")
+              "Dates are inferred as Date or Date32; with 0, as String.")
           .with(CHANGES_VALUES);
   public static final SettingKey<Boolean> INPUT_FORMAT_TRY_INFER_DATETIMES =
       KEYS.flag(
               "input_format_try_infer_datetimes",
               true,
-              "Times are inferred as DateTime or DateTime64; else as String.")
+              "Times are inferred as DateTime or DateTime64; with 0, as String.")
           .with(CHANGES_VALUES);
   public static final SettingKey<Boolean> INPUT_FORMAT_TRY_INFER_DATETIMES_ONLY_DATETIME64 =
       KEYS.flag(
@@ -148,15 +154,15 @@ public final class FormatKeys {
       KEYS.flag(
               "input_format_try_infer_exponent_floats",
               false,
-              "12E3 in CSV and TSV is inferred as a number. Unless it is set to 0, 1.2e3 and 1e-3"
-                  + " are.")
+              "A text such as 12E3 in CSV and TSV is inferred as a number. If the setting is"
+                  + " not given, only forms such as 1.2e3 and 1e-3 are. If it is set to 0, none is.")
           .with(CHANGES_VALUES, DIFFERS_IF_STATED);
   public static final SettingKey<Boolean> INPUT_FORMAT_CSV_TRY_INFER_NUMBERS_FROM_STRINGS =
       KEYS.flag(
           "input_format_csv_try_infer_numbers_from_strings",
           false,
-          "Numbers in quotes in CSV are inferred as numbers. Unless it is set to 0, they are if"
-              + " every field is in quotes.");
+          "Numbers in quotes in CSV are inferred as numbers. If the setting is not"
+              + " given, that happens only where every field is in quotes.");
   public static final SettingKey<Boolean> INPUT_FORMAT_JSON_TRY_INFER_NUMBERS_FROM_STRINGS =
       KEYS.flag(
               "input_format_json_try_infer_numbers_from_strings",
@@ -167,14 +173,14 @@ public final class FormatKeys {
       KEYS.flag(
               "input_format_json_try_infer_named_tuples_from_objects",
               true,
-              "Objects in rows of JSON are inferred as named tuples; else as String.")
+              "Objects in rows of JSON are inferred as named tuples; with 0, as String.")
           .with(CHANGES_VALUES);
   public static final SettingKey<String> FORMAT_CSV_DELIMITER =
       KEYS.character(
           "format_csv_delimiter",
           ",",
-          "The one character between the fields of CSV. Unless set, a semicolon, tab or bar is"
-              + " detected.");
+          "The character between the fields of CSV. If the setting is not given, a"
+              + " semicolon, tab or vertical bar is also detected.");
   public static final SettingKey<String> FORMAT_CSV_NULL_REPRESENTATION =
       KEYS.text("format_csv_null_representation", "\\N", "The text for NULL in CSV.");
   public static final SettingKey<String> FORMAT_TSV_NULL_REPRESENTATION =
@@ -200,7 +206,7 @@ public final class FormatKeys {
       KEYS.flag(
           "output_format_json_quote_denormals",
           false,
-          "nan and inf are written in quotes in JSON; else as null.");
+          "nan and inf are written in quotes in JSON; with 0, as null.");
   public static final SettingKey<Boolean> OUTPUT_FORMAT_JSON_QUOTE_DECIMALS =
       KEYS.flag("output_format_json_quote_decimals", false, "Decimals are quoted in JSON.");
   public static final SettingKey<Boolean> OUTPUT_FORMAT_JSON_ESCAPE_FORWARD_SLASHES =
@@ -212,7 +218,7 @@ public final class FormatKeys {
       KEYS.flag(
           "output_format_json_named_tuples_as_objects",
           true,
-          "Tuples whose elements have names are objects in JSON; else arrays.");
+          "Tuples whose elements have names are objects in JSON; with 0, arrays.");
   public static final SettingKey<Boolean> OUTPUT_FORMAT_JSON_ARRAY_OF_ROWS =
       KEYS.flag(
           "output_format_json_array_of_rows",
@@ -228,8 +234,9 @@ public final class FormatKeys {
               "date_time_input_format",
               "DateTimeInputFormat",
               "best_effort|basic|best_effort_us",
-              "Set it to read 03/04/2024: best_effort has the day first, best_effort_us the month,"
-                  + " and basic refuses it. All read the other forms.")
+              "How an ambiguous date such as 03/04/2024 is read: best_effort takes the day"
+                  + " first, best_effort_us takes the month first, and basic refuses it. Other"
+                  + " forms are read with every value.")
           .with(CHANGES_VALUES, DIFFERS_IF_STATED);
   public static final SettingKey<String> DATE_TIME_OUTPUT_FORMAT =
       KEYS.choice(
@@ -270,12 +277,14 @@ public final class FormatKeys {
       KEYS.flag(
           "output_format_pretty_fallback_to_vertical",
           true,
-          "A few rows of a wide table are printed as Vertical by Pretty formats.");
+          "Pretty formats print a result of few rows and wide columns as Vertical, with"
+              + " one column on each line.");
   public static final SettingKey<Long> OUTPUT_FORMAT_PRETTY_SINGLE_LARGE_NUMBER_TIP_THRESHOLD =
       KEYS.count(
           "output_format_pretty_single_large_number_tip_threshold",
           1_000_000,
-          "Larger numbers are spelled out beside Pretty and Vertical; 0 for never.");
+          "In Pretty and Vertical formats, a number above this gets a readable hint"
+              + " beside it, such as 1.50 million. 0 means never.");
   public static final SettingKey<String> OUTPUT_FORMAT_SQL_INSERT_TABLE_NAME =
       KEYS.text(
           "output_format_sql_insert_table_name",
@@ -305,7 +314,8 @@ public final class FormatKeys {
       KEYS.flag(
               "type_json_skip_duplicated_paths",
               false,
-              "Of a path that a JSON value has twice, the first is kept; else it is an error.")
+              "If a JSON value has a path twice, the first occurrence is kept. With 0, that"
+                  + " is an error.")
           .with(CHANGES_VALUES);
   public static final SettingKey<Boolean>
       TYPE_JSON_ALLOW_DUPLICATED_KEY_WITH_LITERAL_AND_NESTED_OBJECT =
@@ -319,54 +329,57 @@ public final class FormatKeys {
       KEYS.flag(
               "type_json_use_partial_match_to_skip_paths_by_regexp",
               true,
-              "SKIP REGEXP drops the paths in which it is found; else those that it matches whole.")
+              "SKIP REGEXP of a JSON type drops each path that contains a match. With 0, the"
+                  + " whole path must match.")
           .with(CHANGES_VALUES);
   public static final SettingKey<Boolean> TYPE_JSON_SKIP_INVALID_TYPED_PATHS =
       KEYS.flag(
               "type_json_skip_invalid_typed_paths",
               false,
-              "A value that its typed path does not hold is replaced by the type's default; else it"
-                  + " is an error.")
+              "If a JSON value does not fit the type that is declared for its path, the"
+                  + " type's default is stored. With 0, that is an error.")
           .with(CHANGES_VALUES);
   public static final SettingKey<Boolean> JSON_TYPE_ESCAPE_DOTS_IN_KEYS =
       KEYS.flag(
               "json_type_escape_dots_in_keys",
               false,
-              "A dot in a key of a JSON value is %2E in its path, and is printed as a dot; else it"
-                  + " separates keys.")
+              "A dot inside a JSON key is stored as %2E in the path, and printed as a dot"
+                  + " again. With 0, the dot separates nested keys.")
           .with(CHANGES_VALUES);
   public static final SettingKey<Boolean> INPUT_FORMAT_BINARY_READ_JSON_AS_STRING =
       KEYS.flag(
           "input_format_binary_read_json_as_string",
           false,
-          "RowBinary gives a JSON value as a string with its text.");
+          "RowBinary input holds a JSON value as a string of JSON text.");
   public static final SettingKey<Boolean> OUTPUT_FORMAT_NATIVE_WRITE_JSON_AS_STRING =
       KEYS.flag(
           "output_format_native_write_json_as_string",
           false,
-          "Native gets a JSON value as a string with its text.");
+          "Native output holds a JSON value as a string of JSON text.");
   public static final SettingKey<Boolean>
       OUTPUT_FORMAT_NATIVE_USE_FLATTENED_DYNAMIC_AND_JSON_SERIALIZATION =
           KEYS.flag(
               "output_format_native_use_flattened_dynamic_and_json_serialization",
               false,
-              "Native gets a column for every path of a JSON and every type of a Dynamic, and"
-                  + " nothing shared.");
+              "Native output has a separate column for every path of a JSON and every type"
+                  + " of a Dynamic, and no shared data.");
   public static final SettingKey<Boolean> OUTPUT_FORMAT_BINARY_WRITE_JSON_AS_STRING =
       KEYS.flag(
           "output_format_binary_write_json_as_string",
           false,
-          "RowBinary gets a JSON value as a string with its text.");
+          "RowBinary output holds a JSON value as a string of JSON text.");
   public static final SettingKey<Boolean> INPUT_FORMAT_BINARY_DECODE_TYPES_IN_BINARY_FORMAT =
       KEYS.flag(
           "input_format_binary_decode_types_in_binary_format",
           false,
-          "RowBinaryWithNamesAndTypes gives its types in their binary encoding; else as text.");
+          "The header of RowBinaryWithNamesAndTypes input has its types in binary"
+              + " encoding. With 0, it has them as text.");
   public static final SettingKey<Boolean> OUTPUT_FORMAT_BINARY_ENCODE_TYPES_IN_BINARY_FORMAT =
       KEYS.flag(
           "output_format_binary_encode_types_in_binary_format",
           false,
-          "RowBinaryWithNamesAndTypes gets its types in their binary encoding; else as text.");
+          "The header of RowBinaryWithNamesAndTypes output has its types in binary"
+              + " encoding. With 0, it has them as text.");
   public static final SettingKey<Boolean> INPUT_FORMAT_IMPORT_NESTED_JSON =
       KEYS.flag(
           "input_format_import_nested_json",
@@ -376,23 +389,24 @@ public final class FormatKeys {
       KEYS.text(
               "input_format_decimal_separator",
               "",
-              "A comma or a point: the decimal separator in CSV and TSV. The other one may then"
-                  + " group thousands. Unless set, decimal commas are detected.")
+              "The decimal separator of numbers in CSV and TSV: a comma or a point. The"
+                  + " other character may then separate thousands. If empty, decimal commas are"
+                  + " detected.")
           .with(SettingKey.Trait.OWN);
 
   public static final SettingKey<Boolean> OUTPUT_FORMAT_ARROW_STRING_AS_STRING =
       KEYS.flag(
           "output_format_arrow_string_as_string",
           true,
-          "The formats of Arrow write a String as Utf8; else as Binary.");
+          "The formats of Arrow write a String as Utf8; with 0, as Binary.");
 
   public static final SettingKey<String> FORMAT_CUSTOM_ESCAPING_RULE =
       KEYS.choice(
               "format_custom_escaping_rule",
               "EscapingRule",
               "Escaped|Quoted|CSV|JSON|Raw|XML|None",
-              "CustomSeparated has its fields as in TSV, Values, CSV, JSON or TSVRaw. The format"
-                  + " refuses XML and None.")
+              "How the format CustomSeparated escapes its fields: Escaped as in TSV, Quoted"
+                  + " as in Values, CSV, JSON, or Raw for not at all. XML and None are refused.")
           .with(ANY_CASE);
 
   public static final SettingKey<String> FORMAT_CUSTOM_FIELD_DELIMITER =
@@ -405,9 +419,7 @@ public final class FormatKeys {
 
   public static final SettingKey<String> FORMAT_CUSTOM_ROW_AFTER_DELIMITER =
       KEYS.text(
-          "format_custom_row_after_delimiter",
-          "\n",
-          "The text behind each row of CustomSeparated.");
+          "format_custom_row_after_delimiter", "\n", "The text after each row of CustomSeparated.");
 
   public static final SettingKey<String> FORMAT_CUSTOM_ROW_BETWEEN_DELIMITER =
       KEYS.text(
@@ -423,39 +435,50 @@ public final class FormatKeys {
       KEYS.text(
           "format_custom_result_after_delimiter",
           "",
-          "The text behind all rows of CustomSeparated.");
+          "The text after all rows of CustomSeparated.");
 
   public static final SettingKey<Long> INPUT_FORMAT_MAX_ROWS_TO_READ_FOR_SCHEMA_INFERENCE =
       KEYS.count(
           "input_format_max_rows_to_read_for_schema_inference",
           25000,
-          "If it is set, the sample of a text grows beyond 1 MiB until it has this many lines.");
+          "The types of text input are inferred from its first 1 MiB. If this setting is"
+              + " given, the sample grows until it has this many lines.");
 
   public static final SettingKey<Long> INPUT_FORMAT_MAX_BYTES_TO_READ_FOR_SCHEMA_INFERENCE =
       KEYS.count(
           "input_format_max_bytes_to_read_for_schema_inference",
           33554432,
-          "The size up to which the sample of a text grows, if this or the number of rows is set. At most 128 MiB count.");
+          "The size up to which the sample for inferring types may grow, at most 128"
+              + " MiB. It applies only if this setting or"
+              + " input_format_max_rows_to_read_for_schema_inference is given.");
 
   public static final SettingKey<Boolean> COPPICE_FORMER_SCHEMA_INFERENCE =
       KEYS.flag(
               "coppice_former_schema_inference",
               false,
-              "Headers are guessed from the first file alone, strings of later files are parsed as its numbers, a directory id=007 and Parquet's TIME give numbers, and NaN and 15.03.2024 give strings. It is on in a stored view that does not name it. An INSERT keeps such types unless it is set to 0.")
+              "Infers the columns of files by the old rules. Headers are guessed from the"
+                  + " first file alone, and later files are parsed with its types. A directory"
+                  + " id=007 and Parquet's TIME give numbers, and NaN and 15.03.2024 give strings."
+                  + " A stored view that does not name this setting uses the old rules. An INSERT"
+                  + " keeps the old types unless the setting is given as 0.")
           .with(SettingKey.Trait.OWN, SettingKey.Trait.CHANGES_CLAUSES);
 
   public static final SettingKey<Boolean> COPPICE_INFER_STANDARD_TIMES =
       KEYS.flag(
               "coppice_infer_standard_times",
               false,
-              "The local times of a file or of Arrow vectors, and texts without an offset, become a TIMESTAMP without a zone, and instants in UTC are shown in the session's zone. It is on under standard_sql.")
+              "When types are inferred from a file or from Arrow, times without a zone or"
+                  + " offset become TIMESTAMP, and instants in UTC are shown in the session's"
+                  + " zone. standard_sql turns this on.")
           .with(SettingKey.Trait.OWN, SettingKey.Trait.CHANGES_CLAUSES);
 
   public static final SettingKey<Boolean> COPPICE_REQUIRE_VALUES =
       KEYS.flag(
               "coppice_require_values",
               false,
-              "A missing field is an error if its column has no DEFAULT, holds no NULL and is no container, or is an array like TEXT[]. It is on for an INSERT under standard_sql.")
+              "Input that lacks a value for a NOT NULL column without a DEFAULT is an error."
+                  + " Missing arrays, maps and tuples are allowed, except for arrays of a standard"
+                  + " type such as TEXT[]. standard_sql turns this on for INSERT.")
           .with(SettingKey.Trait.OWN);
 
   public static final SettingKey<Long> OUTPUT_FORMAT_PARQUET_DATA_PAGE_SIZE =
@@ -471,7 +494,8 @@ public final class FormatKeys {
       KEYS.flag(
           "output_format_parquet_write_bloom_filter",
           true,
-          "Only if it is set, Parquet files get Bloom filters, of up to 1 MiB for each column of a row group.");
+          "Parquet files get Bloom filters, of up to 1 MiB for each column of a row"
+              + " group. Despite the default, this happens only if the setting is given explicitly.");
 
   public static final SettingKey<Boolean> INPUT_FORMAT_CUSTOM_DETECT_HEADER =
       KEYS.flag(
@@ -501,13 +525,13 @@ public final class FormatKeys {
       KEYS.flag(
           "format_csv_allow_double_quotes",
           true,
-          "A field of CSV input may stand in double quotes; else they are text.");
+          "A field of CSV input may be in double quotes. With 0, they are text.");
 
   public static final SettingKey<Boolean> FORMAT_CSV_ALLOW_SINGLE_QUOTES =
       KEYS.flag(
           "format_csv_allow_single_quotes",
           false,
-          "A field of CSV input may stand in single quotes; else they are text.");
+          "A field of CSV input may be in single quotes. With 0, they are text.");
 
   public static final SettingKey<Boolean> INPUT_FORMAT_CSV_TRIM_WHITESPACES =
       KEYS.flag(
@@ -519,68 +543,71 @@ public final class FormatKeys {
       KEYS.flag(
           "input_format_with_names_use_header",
           true,
-          "The names in a format WithNames choose the columns; else the order of the fields does.");
+          "In a format such as CSVWithNames, the header's names decide which column each"
+              + " field goes to. With 0, the order of the fields decides.");
 
   public static final SettingKey<Boolean> INPUT_FORMAT_WITH_TYPES_USE_HEADER =
       KEYS.flag(
           "input_format_with_types_use_header",
           true,
-          "The types in a format WithNamesAndTypes must be the table's; else they are skipped.");
+          "The types in a format WithNamesAndTypes must be the table's. With 0, they are"
+              + " skipped.");
 
   public static final SettingKey<Boolean> INPUT_FORMAT_JSON_VALIDATE_TYPES_FROM_METADATA =
       KEYS.flag(
           "input_format_json_validate_types_from_metadata",
           true,
-          "The types under meta in JSON and JSONCompact must be the table's; else they are skipped.");
+          "The types under meta in JSON and JSONCompact must be the table's. With 0,"
+              + " they are skipped.");
 
   public static final SettingKey<Boolean> INPUT_FORMAT_JSON_READ_NUMBERS_AS_STRINGS =
       KEYS.flag(
           "input_format_json_read_numbers_as_strings",
           true,
-          "A String column takes a number of JSON as its text; else that is an error.");
+          "A String column takes a number of JSON as its text. With 0, that is an error.");
 
   public static final SettingKey<Boolean> INPUT_FORMAT_JSON_READ_BOOLS_AS_STRINGS =
       KEYS.flag(
           "input_format_json_read_bools_as_strings",
           true,
-          "A String column takes true or false of JSON as its text; else that is an error.");
+          "A String column takes true or false of JSON as its text. With 0, that is an error.");
 
   public static final SettingKey<Boolean> INPUT_FORMAT_JSON_READ_ARRAYS_AS_STRINGS =
       KEYS.flag(
           "input_format_json_read_arrays_as_strings",
           true,
-          "A String column takes an array of JSON as its text; else that is an error.");
+          "A String column takes an array of JSON as its text. With 0, that is an error.");
 
   public static final SettingKey<Boolean> INPUT_FORMAT_JSON_READ_OBJECTS_AS_STRINGS =
       KEYS.flag(
           "input_format_json_read_objects_as_strings",
           true,
-          "A String column takes an object of JSON as its text; else that is an error.");
+          "A String column takes an object of JSON as its text. With 0, that is an error.");
 
   public static final SettingKey<Boolean> INPUT_FORMAT_JSON_READ_BOOLS_AS_NUMBERS =
       KEYS.flag(
           "input_format_json_read_bools_as_numbers",
           true,
-          "A numeric column takes true and false of JSON; else only Int8 and UInt8 do.");
+          "A numeric column takes true and false of JSON. With 0, only Int8 and UInt8 do.");
 
   public static final SettingKey<Boolean> INPUT_FORMAT_JSON_NAMED_TUPLES_AS_OBJECTS =
       KEYS.flag(
           "input_format_json_named_tuples_as_objects",
           true,
-          "A tuple with names is read from an object of JSON; else from an array.");
+          "A tuple with names is read from an object of JSON; with 0, from an array.");
 
   public static final SettingKey<Boolean> INPUT_FORMAT_JSON_IGNORE_UNKNOWN_KEYS_IN_NAMED_TUPLE =
       KEYS.flag(
           "input_format_json_ignore_unknown_keys_in_named_tuple",
           true,
-          "Members of an object that its tuple lacks are skipped; else they are an error.");
+          "Members of an object that its tuple lacks are skipped. With 0, they are an error.");
 
   public static final SettingKey<Boolean>
       INPUT_FORMAT_JSON_DEFAULTS_FOR_MISSING_ELEMENTS_IN_NAMED_TUPLE =
           KEYS.flag(
               "input_format_json_defaults_for_missing_elements_in_named_tuple",
               true,
-              "Elements of a tuple that its object lacks are defaults; else they are an error.");
+              "Elements of a tuple that its object lacks are defaults. With 0, they are an error.");
 
   public static final SettingKey<Boolean> INPUT_FORMAT_JSON_EMPTY_AS_DEFAULT =
       KEYS.flag(
@@ -599,7 +626,8 @@ public final class FormatKeys {
       KEYS.flag(
           "output_format_json_validate_utf8",
           false,
-          "JSONEachRow and its like replace invalid UTF-8, as the format JSON always does.");
+          "JSONEachRow and similar formats replace invalid UTF-8 in strings. The format"
+              + " JSON always does.");
 
   public static final SettingKey<Boolean> OUTPUT_FORMAT_DECIMAL_TRAILING_ZEROS =
       KEYS.flag(
@@ -611,13 +639,14 @@ public final class FormatKeys {
       KEYS.flag(
           "output_format_parquet_string_as_string",
           true,
-          "Parquet marks a String as text; else as bytes.");
+          "Parquet marks a String as text; with 0, as bytes.");
 
   public static final SettingKey<Long> OUTPUT_FORMAT_PARQUET_ROW_GROUP_SIZE_BYTES =
       KEYS.count(
           "output_format_parquet_row_group_size_bytes",
           536_870_912,
-          "About how many encoded bytes end a row group of Parquet. At most 64 MiB count.");
+          "A row group of Parquet ends at about this many encoded bytes. Values above 64"
+              + " MiB count as 64 MiB.");
 
   public static final SettingKey<Boolean> LOW_CARDINALITY_ALLOW_IN_NATIVE_FORMAT =
       KEYS.flag(
@@ -635,7 +664,7 @@ public final class FormatKeys {
       KEYS.count(
           "output_format_pretty_display_footer_column_names_min_rows",
           50,
-          "Rows from which Pretty formats repeat the names.");
+          "Pretty formats repeat the column names below a table of at least this many rows.");
 
   public static final SettingKey<Long>
       OUTPUT_FORMAT_PRETTY_FALLBACK_TO_VERTICAL_MAX_ROWS_PER_CHUNK =

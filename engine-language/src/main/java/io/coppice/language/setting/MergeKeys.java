@@ -19,28 +19,33 @@ public final class MergeKeys {
       KEYS.count(
           "max_bytes_to_merge_at_max_space_in_pool",
           161_061_273_600L,
-          "The largest total size of a merge when the pool is mostly free, and so roughly the largest part. 0 turns merges off.");
+          "The largest total size of a merge while most merge threads are free, and so"
+              + " roughly the size of the largest part. 0 turns merges off.");
   public static final SettingKey<Long> MAX_BYTES_TO_MERGE_AT_MIN_SPACE_IN_POOL =
       KEYS.count(
           "max_bytes_to_merge_at_min_space_in_pool",
           1_048_576,
-          "The largest total size of a merge when the pool is full. A high value lets large merges delay small ones.");
+          "The largest total size of a merge while nearly all merge threads are busy. A"
+              + " high value lets large merges delay small ones.");
   public static final SettingKey<Long> NUMBER_OF_FREE_ENTRIES_IN_POOL_TO_LOWER_MAX_SIZE_OF_MERGE =
       KEYS.count(
           "number_of_free_entries_in_pool_to_lower_max_size_of_merge",
           8,
-          "With fewer free slots, the size limit shrinks to keep room for small merges.");
+          "If fewer merge slots than this are free, the size limit of merges shrinks,"
+              + " which keeps room for small merges.");
   public static final SettingKey<Long>
       NUMBER_OF_FREE_ENTRIES_IN_POOL_TO_EXECUTE_OPTIMIZE_ENTIRE_PARTITION =
           KEYS.count(
               "number_of_free_entries_in_pool_to_execute_optimize_entire_partition",
               25,
-              "With fewer free slots, no whole partition is merged because of its age.");
+              "If fewer merge slots than this are free, no whole partition is merged because"
+                  + " of its age.");
   public static final SettingKey<Long> MAX_PARTS_TO_MERGE_AT_ONCE =
       KEYS.count(
           "max_parts_to_merge_at_once",
           100,
-          "The most parts in one merge; 0 for no limit. More parts mean fewer rewrites, longer merges and more open files.");
+          "The most parts in one merge. 0 means no limit. More parts mean fewer"
+              + " rewrites, longer merges and more open files.");
   public static final SettingKey<Long> MIN_PARTS_TO_MERGE_AT_ONCE =
       KEYS.count(
           "min_parts_to_merge_at_once",
@@ -55,35 +60,40 @@ public final class MergeKeys {
       KEYS.count(
           "merge_selector_blurry_base_scale_factor",
           0,
-          "StochasticSimple randomises its base less as parts pile up. A higher value ends that sooner; 0 turns it off.");
+          "The selector StochasticSimple varies merge_selector_base at random, and does"
+              + " so less as parts pile up. A higher value ends the variation sooner, and 0"
+              + " turns it off.");
   public static final SettingKey<Boolean>
       MERGE_SELECTOR_ENABLE_HEURISTIC_TO_REMOVE_SMALL_PARTS_AT_RIGHT =
           KEYS.flag(
               "merge_selector_enable_heuristic_to_remove_small_parts_at_right",
               true,
-              "Leaves out trailing parts that are under 1 % of the merge.");
+              "A merge leaves out its newest parts if they are under 1 % of its size.");
   public static final SettingKey<Boolean>
       MERGE_SELECTOR_ENABLE_HEURISTIC_TO_LOWER_MAX_PARTS_TO_MERGE_AT_ONCE =
           KEYS.flag(
               "merge_selector_enable_heuristic_to_lower_max_parts_to_merge_at_once",
               true,
-              "Makes merges narrower as a partition nears parts_to_throw_insert, so that more run in parallel. It causes more rewrites.");
+              "As a partition nears parts_to_throw_insert, each merge takes fewer parts, so"
+                  + " that more merges run in parallel. Rows are then rewritten more often.");
   public static final SettingKey<Long>
       MERGE_SELECTOR_HEURISTIC_TO_LOWER_MAX_PARTS_TO_MERGE_AT_ONCE_EXPONENT =
           KEYS.count(
               "merge_selector_heuristic_to_lower_max_parts_to_merge_at_once_exponent",
               5,
-              "A lower exponent makes merges narrower earlier.");
+              "Controls how early merges begin to take fewer parts as a partition nears"
+                  + " parts_to_throw_insert. A lower exponent makes that happen earlier.");
   public static final SettingKey<Long> MIN_AGE_TO_FORCE_MERGE_SECONDS =
       KEYS.count(
           "min_age_to_force_merge_seconds",
           0,
-          "Parts of this age are merged regardless of their number and sizes; 0 for never.");
+          "Parts of this age are merged regardless of their number and sizes. 0 means never.");
   public static final SettingKey<Boolean> MIN_AGE_TO_FORCE_MERGE_ON_PARTITION_ONLY =
       KEYS.flag(
           "min_age_to_force_merge_on_partition_only",
           false,
-          "Age forces only merges of whole partitions whose parts are all old enough.");
+          "min_age_to_force_merge_seconds applies only to whole partitions in which all"
+              + " parts are old enough.");
   public static final SettingKey<Boolean> ENABLE_MAX_BYTES_LIMIT_FOR_MIN_AGE_TO_FORCE_MERGE =
       KEYS.flag(
           "enable_max_bytes_limit_for_min_age_to_force_merge",
@@ -98,7 +108,8 @@ public final class MergeKeys {
       KEYS.count(
           "max_number_of_merges_with_ttl_in_pool",
           2,
-          "Concurrent TTL merges. With more, rows expire sooner and other merges may wait.");
+          "The number of concurrent TTL merges. With more, rows expire sooner and other"
+              + " merges may wait.");
   public static final SettingKey<Boolean> ALLOW_EXPERIMENTAL_REPLACING_MERGE_WITH_CLEANUP =
       KEYS.flag(
           "allow_experimental_replacing_merge_with_cleanup",
@@ -109,17 +120,18 @@ public final class MergeKeys {
           KEYS.flag(
               "enable_replacing_merge_with_cleanup_for_min_age_to_force_merge",
               false,
-              "A merge of a whole partition because of its age also removes those rows.");
+              "When a whole partition is merged because of its age, the rows that a"
+                  + " ReplacingMergeTree marks as deleted are removed too.");
   public static final SettingKey<Long> MERGE_WITH_TTL_TIMEOUT =
       KEYS.signed(
           "merge_with_ttl_timeout",
           14_400,
-          "Seconds between two merges of a partition that delete expired rows.");
+          "The number of seconds between two merges of a partition that delete expired rows.");
   public static final SettingKey<Long> MERGE_WITH_RECOMPRESSION_TTL_TIMEOUT =
       KEYS.signed(
           "merge_with_recompression_ttl_timeout",
           14_400,
-          "Seconds between two merges of a partition that recompress.");
+          "The number of seconds between two merges of a partition that recompress.");
   public static final SettingKey<Boolean> MATERIALIZE_TTL_RECALCULATE_ONLY =
       KEYS.flag(
           "materialize_ttl_recalculate_only",
@@ -129,15 +141,17 @@ public final class MergeKeys {
       KEYS.flag(
               "mutations_allow_changed_dictionaries",
               false,
-              "A mutation goes on although a dictionary or Join table has other rows than at its first part.")
+              "A mutation continues although a dictionary or Join table that it reads has"
+                  + " changed since it began. Parts can then get inconsistent values.")
           .with(SettingKey.Trait.OWN);
   public static final SettingKey<Long> MERGE_MAX_BLOCK_SIZE =
-      KEYS.positive("merge_max_block_size", 8192, "Rows that a merge handles in one step.");
+      KEYS.positive(
+          "merge_max_block_size", 8192, "The number of rows that a merge handles in one step.");
   public static final SettingKey<Long> MERGE_MAX_BLOCK_SIZE_BYTES =
       KEYS.count(
           "merge_max_block_size_bytes",
           10_485_760,
-          "Bytes that a merge handles in one step; 0 for no limit.");
+          "The most bytes that a merge handles in one step. 0 means no limit.");
   public static final SettingKey<Long> ENABLE_VERTICAL_MERGE_ALGORITHM =
       KEYS.count(
           "enable_vertical_merge_algorithm",
@@ -147,17 +161,17 @@ public final class MergeKeys {
       KEYS.count(
           "vertical_merge_algorithm_min_rows_to_activate",
           131_072,
-          "Rows from which a merge goes column by column.");
+          "A merge needs at least this many rows to work column by column.");
   public static final SettingKey<Long> VERTICAL_MERGE_ALGORITHM_MIN_BYTES_TO_ACTIVATE =
       KEYS.count(
           "vertical_merge_algorithm_min_bytes_to_activate",
           0,
-          "Bytes from which a merge goes column by column.");
+          "A merge needs at least this many bytes to work column by column.");
   public static final SettingKey<Long> VERTICAL_MERGE_ALGORITHM_MIN_COLUMNS_TO_ACTIVATE =
       KEYS.count(
           "vertical_merge_algorithm_min_columns_to_activate",
           11,
-          "Columns outside the key from which a merge goes column by column.");
+          "A merge needs at least this many columns outside the key to work column by column.");
   public static final SettingKey<Boolean> ALLOW_VERTICAL_MERGES_FROM_COMPACT_TO_WIDE_PARTS =
       KEYS.flag(
           "allow_vertical_merges_from_compact_to_wide_parts",
@@ -167,18 +181,21 @@ public final class MergeKeys {
       KEYS.count(
           "min_rows_to_fsync_after_merge",
           0,
-          "Rows from which a merged part is synced; 0 for never. In a durable engine the default is 1.");
+          "A merged part with at least this many rows is synced to disk. 0 means never."
+              + " In a durable engine the default is 1.");
   public static final SettingKey<Long> MIN_COMPRESSED_BYTES_TO_FSYNC_AFTER_MERGE =
       KEYS.count(
           "min_compressed_bytes_to_fsync_after_merge",
           0,
-          "Compressed bytes from which a merged part is synced; 0 for never.");
+          "A merged part with at least this many compressed bytes is synced to disk. 0"
+              + " means never.");
 
   public static final SettingKey<Boolean> ALLOW_WRAPPED_AVERAGES =
       KEYS.flag(
               "allow_wrapped_averages",
               false,
-              "A merge or FINAL joins states of avg even if their sum wraps, and states of deltaSumTimestamp even if their sum wraps or is unknown.")
+              "Merges and FINAL combine states of avg and deltaSumTimestamp even if the sum"
+                  + " overflows or cannot be known, which gives wrong values. With 0, they fail.")
           .with(SettingKey.Trait.OWN);
 
   private MergeKeys() {}

@@ -12,7 +12,8 @@ public final class PartKeys {
       KEYS.count(
           "index_granularity_bytes",
           10_485_760,
-          "The most bytes of a granule; 0 for granules of a fixed number of rows, as in ClickHouse 18.16.");
+          "The most bytes of a granule. 0 means granules of a fixed number of rows, as"
+              + " in ClickHouse 18.16.");
   public static final SettingKey<Long> MIN_INDEX_GRANULARITY_BYTES =
       KEYS.count(
           "min_index_granularity_bytes",
@@ -24,28 +25,42 @@ public final class PartKeys {
           false,
           "All granules of a part have the same number of rows.");
   public static final SettingKey<Long> MIN_BYTES_FOR_WIDE_PART =
-      KEYS.count("min_bytes_for_wide_part", 10_485_760, "Bytes below which a part is Compact.");
+      KEYS.count(
+          "min_bytes_for_wide_part",
+          10_485_760,
+          "A smaller part is stored as Compact, with all columns in one file. A larger"
+              + " one is Wide, with files for each column.");
   public static final SettingKey<Long> MIN_ROWS_FOR_WIDE_PART =
-      KEYS.count("min_rows_for_wide_part", 0, "Rows below which a part is Compact.");
+      KEYS.count(
+          "min_rows_for_wide_part",
+          0,
+          "A part with fewer rows is stored as Compact, with all columns in one file.");
   public static final SettingKey<Long> MIN_COMPRESS_BLOCK_SIZE =
       KEYS.count(
           "min_compress_block_size",
           0,
-          "Bytes from which a compressed frame ends at the next mark; 0 for 64 KiB.");
+          "A compressed block ends at the next granule boundary once it has this many"
+              + " bytes. 0 means 64 KiB.");
   public static final SettingKey<Long> MAX_COMPRESS_BLOCK_SIZE =
       KEYS.count(
           "max_compress_block_size",
           0,
-          "The most bytes of data in a compressed frame; 0 for 1 MiB.");
+          "The most bytes of data in a compressed frame. 0 means 1 MiB.");
   public static final SettingKey<String> DEFAULT_COMPRESSION_CODEC =
       KEYS.text(
-          "default_compression_codec", "", "The codec of columns that name none; empty for LZ4.");
+          "default_compression_codec", "", "The codec of columns that name none. Empty means LZ4.");
   public static final SettingKey<Boolean> COMPRESS_MARKS =
-      KEYS.flag("compress_marks", true, "The files of marks are compressed.");
+      KEYS.flag(
+          "compress_marks",
+          true,
+          "The marks files, which locate each granule in a column's data, are compressed.");
   public static final SettingKey<String> MARKS_COMPRESSION_CODEC =
       KEYS.text("marks_compression_codec", "ZSTD(3)", "The codec of the files of marks.");
   public static final SettingKey<Long> MARKS_COMPRESS_BLOCK_SIZE =
-      KEYS.positive("marks_compress_block_size", 65_536, "Bytes of marks in a compressed frame.");
+      KEYS.positive(
+          "marks_compress_block_size",
+          65_536,
+          "The number of bytes of marks in a compressed frame.");
   public static final SettingKey<Boolean> COMPRESS_PRIMARY_KEY =
       KEYS.flag("compress_primary_key", true, "The primary index is compressed.");
   public static final SettingKey<String> PRIMARY_KEY_COMPRESSION_CODEC =
@@ -54,12 +69,12 @@ public final class PartKeys {
       KEYS.positive(
           "primary_key_compress_block_size",
           65_536,
-          "Bytes of the primary index in a compressed frame.");
+          "The number of bytes of the primary index in a compressed frame.");
   public static final SettingKey<Double> RATIO_OF_DEFAULTS_FOR_SPARSE_SERIALIZATION =
       KEYS.float32(
           "ratio_of_defaults_for_sparse_serialization",
           0.9375,
-          "The share of default values above which a column is stored sparse; 1 for never.");
+          "The share of default values above which a column is stored sparse. 1 means never.");
   public static final SettingKey<Boolean> COMPUTE_EXACT_NUM_DEFAULTS_FOR_SPARSE_COLUMNS =
       KEYS.flag(
           "compute_exact_num_defaults_for_sparse_columns",
@@ -70,13 +85,15 @@ public final class PartKeys {
           "serialization_info_version",
           "MergeTreeSerializationInfoVersion",
           "with_types|basic",
-          "Whether serialization.json names the forms of types. With basic, strings and Nullable columns have their old forms.");
+          "With with_types, a part's serialization.json records how each type is stored."
+              + " With basic, strings and Nullable columns are stored in the older way.");
   public static final SettingKey<String> STRING_SERIALIZATION_VERSION =
       KEYS.choice(
           "string_serialization_version",
           "MergeTreeStringSerializationVersion",
           "with_size_stream|single_stream",
-          "Whether the sizes of strings have a stream of their own.");
+          "Whether the lengths of strings are stored in a separate stream, or together"
+              + " with their bytes.");
   public static final SettingKey<String> NULLABLE_SERIALIZATION_VERSION =
       KEYS.choice(
           "nullable_serialization_version",
@@ -87,57 +104,65 @@ public final class PartKeys {
       KEYS.flag(
           "propagate_types_serialization_versions_to_nested_types",
           true,
-          "The form of strings also holds inside arrays, maps and Nullable.");
+          "string_serialization_version also applies to strings inside arrays, maps and"
+              + " Nullable.");
   public static final SettingKey<String> DYNAMIC_SERIALIZATION_VERSION =
       KEYS.choice(
           "dynamic_serialization_version",
           "MergeTreeDynamicSerializationVersion",
           "v3|v1|v2",
-          "The form in which a Dynamic lists its types.");
+          "The version of the format in which a Dynamic column stores its list of types.");
   public static final SettingKey<String> OBJECT_SERIALIZATION_VERSION =
       KEYS.choice(
           "object_serialization_version",
           "MergeTreeObjectSerializationVersion",
           "v3|v1|v2",
-          "The form in which a JSON lists its paths. Before v3, shared data is one map.");
+          "The version of the format in which a JSON column stores its list of paths."
+              + " Before v3, all paths without a column of their own are in one map.");
   public static final SettingKey<String> OBJECT_SHARED_DATA_SERIALIZATION_VERSION =
       KEYS.choice(
           "object_shared_data_serialization_version",
           "MergeTreeObjectSharedDataSerializationVersion",
           "advanced|map|map_with_buckets",
-          "The form of a JSON's shared data in parts of several inserts. With advanced, one path is read alone, and the data is stored twice.");
+          "How merged parts store the JSON paths that have no column of their own. With"
+              + " advanced, one path can be read alone, but the data is stored twice.");
   public static final SettingKey<String>
       OBJECT_SHARED_DATA_SERIALIZATION_VERSION_FOR_ZERO_LEVEL_PARTS =
           KEYS.choice(
               "object_shared_data_serialization_version_for_zero_level_parts",
               "MergeTreeObjectSharedDataSerializationVersion",
               "map_with_buckets|map|advanced",
-              "The form of a JSON's shared data in parts of one insert.");
+              "How newly inserted parts store the JSON paths that have no column of their own.");
   public static final SettingKey<Long> OBJECT_SHARED_DATA_BUCKETS_FOR_WIDE_PART =
       KEYS.positive(
           "object_shared_data_buckets_for_wide_part",
           32,
-          "Buckets of a JSON's shared data in a Wide part, at most 256.");
+          "The number of buckets over which a Wide part spreads the JSON paths that have"
+              + " no column of their own, at most 256.");
   public static final SettingKey<Long> OBJECT_SHARED_DATA_BUCKETS_FOR_COMPACT_PART =
       KEYS.positive(
           "object_shared_data_buckets_for_compact_part",
           8,
-          "Buckets of a JSON's shared data in a Compact part, at most 256.");
+          "The number of buckets over which a Compact part spreads the JSON paths that"
+              + " have no column of their own, at most 256.");
   public static final SettingKey<OptionalLong> MERGE_MAX_DYNAMIC_SUBCOLUMNS_IN_WIDE_PART =
       KEYS.countOrAuto(
           "merge_max_dynamic_subcolumns_in_wide_part",
           "auto",
-          "Lowers the limits of JSON and Dynamic on paths and types in merged Wide parts.");
+          "The most JSON paths or Dynamic types that get their own column in a merged"
+              + " Wide part. It can only lower the limit of the column's type.");
   public static final SettingKey<OptionalLong> MERGE_MAX_DYNAMIC_SUBCOLUMNS_IN_COMPACT_PART =
       KEYS.countOrAuto(
           "merge_max_dynamic_subcolumns_in_compact_part",
           "auto",
-          "Lowers the limits of JSON and Dynamic on paths and types in merged Compact parts.");
+          "The most JSON paths or Dynamic types that get their own column in a merged"
+              + " Compact part. It can only lower the limit of the column's type.");
   public static final SettingKey<Boolean> USE_COMPACT_VARIANT_DISCRIMINATORS_SERIALIZATION =
       KEYS.flag(
           "use_compact_variant_discriminators_serialization",
           true,
-          "A granule of a Variant whose rows have one type says that type once.");
+          "If all rows of a granule of a Variant column have the same type, that type is"
+              + " stored only once.");
   public static final SettingKey<Boolean> ESCAPE_VARIANT_SUBCOLUMN_FILENAMES =
       KEYS.flag(
           "escape_variant_subcolumn_filenames",
@@ -157,7 +182,7 @@ public final class PartKeys {
       KEYS.positive(
           "text_index_dictionary_block_size",
           512,
-          "Tokens in a block of a text index's dictionary.");
+          "The number of tokens in a block of a text index's dictionary.");
   public static final SettingKey<Boolean> TEXT_INDEX_DICTIONARY_BLOCK_FRONTCODING_COMPRESSION =
       KEYS.flag(
           "text_index_dictionary_block_frontcoding_compression",
@@ -165,7 +190,9 @@ public final class PartKeys {
           "A token is stored without the prefix that it shares with the one before it.");
   public static final SettingKey<Long> TEXT_INDEX_POSTING_LIST_BLOCK_SIZE =
       KEYS.positive(
-          "text_index_posting_list_block_size", 1 << 20, "Rows in a block of a posting list.");
+          "text_index_posting_list_block_size",
+          1 << 20,
+          "The number of rows in a block of a posting list.");
   public static final SettingKey<String> TEXT_INDEX_POSTING_LIST_CODEC =
       KEYS.choice(
           "text_index_posting_list_codec",
@@ -176,7 +203,8 @@ public final class PartKeys {
       KEYS.count(
           "packed_skip_index_max_bytes",
           0,
-          "Bytes up to which the files of a skip index are packed into one shared file; 0 for never.");
+          "Bytes up to which the files of a skip index are packed into one shared file."
+              + " 0 means never.");
   public static final SettingKey<Boolean> ESCAPE_INDEX_FILENAMES =
       KEYS.flag(
           "escape_index_filenames",
@@ -188,15 +216,23 @@ public final class PartKeys {
           true,
           "A file whose name would be too long is named by a hash.");
   public static final SettingKey<Long> MAX_FILE_NAME_LENGTH =
-      KEYS.count("max_file_name_length", 127, "The length above which a file's name is too long.");
+      KEYS.count(
+          "max_file_name_length",
+          127,
+          "The longest name of a file in a part. With replace_long_file_name_to_hash, a"
+              + " longer name is replaced by its hash.");
   public static final SettingKey<Long> MIN_COLUMNS_TO_ACTIVATE_ADAPTIVE_WRITE_BUFFER =
       KEYS.count(
           "min_columns_to_activate_adaptive_write_buffer",
           500,
-          "Columns from which a part's write buffers start small and grow; 0 for never.");
+          "In a table with at least this many columns, write buffers start small and"
+              + " grow, which saves memory. 0 means never.");
   public static final SettingKey<Long> ADAPTIVE_WRITE_BUFFER_INITIAL_SIZE =
       KEYS.positive(
-          "adaptive_write_buffer_initial_size", 16_384, "Bytes with which such a buffer starts.");
+          "adaptive_write_buffer_initial_size",
+          16_384,
+          "The first size in bytes of the write buffers that"
+              + " min_columns_to_activate_adaptive_write_buffer lets grow.");
   public static final SettingKey<Boolean> FSYNC_AFTER_INSERT =
       KEYS.flag(
           "fsync_after_insert",

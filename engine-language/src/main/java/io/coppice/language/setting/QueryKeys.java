@@ -17,16 +17,23 @@ public final class QueryKeys {
   static final SettingTopic KEYS = new SettingTopic("Queries");
 
   public static final SettingKey<String> SESSION_TIMEZONE =
-      KEYS.zone("session_timezone", "", "The time zone of times that name none; empty for UTC.")
+      KEYS.zone(
+              "session_timezone",
+              "",
+              "The time zone for values whose type names none. Empty means UTC.")
           .with(CHANGES_VALUES, CHANGES_ROWS, READONLY_MAY_CHANGE, WHOLE_STATEMENT, SENT_WITH_ROWS);
   public static final SettingKey<OptionalLong> MAX_THREADS =
       KEYS.threads(
               "max_threads",
               "auto",
-              "Threads of a query, at most those of the engine; 0 or auto for all of them.")
+              "The number of threads that a query uses, up to the number that the engine"
+                  + " has. 0 or auto means all of them.")
           .with(READONLY_MAY_CHANGE);
   public static final SettingKey<Long> MAX_BLOCK_SIZE =
-      KEYS.positive("max_block_size", 65_409, "Rows of a batch that a query reads and returns.");
+      KEYS.positive(
+          "max_block_size",
+          65_409,
+          "The number of rows in each batch that a query reads and returns.");
   public static final SettingKey<String> COUNT_DISTINCT_IMPLEMENTATION =
       KEYS.text(
               "count_distinct_implementation",
@@ -54,20 +61,23 @@ public final class QueryKeys {
       KEYS.flag(
               "standard_sql",
               false,
-              "A statement of standard SQL has its standard meaning, or is refused.")
+              "Statements follow standard SQL instead of ClickHouse's dialect. A statement"
+                  + " that cannot have its standard meaning is refused.")
           .with(SettingKey.Trait.OWN, NOT_SENT_WITH_QUERY, WHOLE_STATEMENT, READONLY_MAY_CHANGE);
   public static final SettingKey<Boolean> JOIN_USE_NULLS =
       KEYS.flag(
               "join_use_nulls",
               false,
-              "The columns of a side without a match are NULL, instead of their type's default.")
+              "Where an outer join finds no match, the other side's columns are NULL. With"
+                  + " 0, they have their type's default, such as 0.")
           .with(CHANGES_CLAUSES);
   public static final SettingKey<String> JOIN_DEFAULT_STRICTNESS =
       KEYS.choice(
               "join_default_strictness",
               "JoinStrictness",
               "ALL|ANY|",
-              "The strictness of a join that names none; empty refuses such a join.")
+              "What a JOIN without ALL or ANY means: ALL returns every match, and ANY only"
+                  + " one. If empty, such a join is refused.")
           .refusing(ErrorCode.UNKNOWN_JOIN)
           .with(CHANGES_CLAUSES, ANY_CASE);
   public static final SettingKey<String> UNION_DEFAULT_MODE =
@@ -86,30 +96,39 @@ public final class QueryKeys {
               "WITH FILL begins anew for each value of the columns before it in ORDER BY.")
           .with(CHANGES_CLAUSES);
   public static final SettingKey<Long> LIMIT =
-      KEYS.count("limit", 0, "The most rows that a query gives, behind its own LIMIT; 0 for all.")
+      KEYS.count(
+              "limit",
+              0,
+              "The most rows that a query returns. It is applied after the query's own"
+                  + " LIMIT. 0 means all rows.")
           .with(CHANGES_ROWS, SettingKey.Trait.NOT_SENT_WITH_QUERY);
   public static final SettingKey<Long> OFFSET =
-      KEYS.count("offset", 0, "How many of a query's rows are left out, behind its own LIMIT.")
+      KEYS.count(
+              "offset",
+              0,
+              "The number of rows that are skipped at the start of a result. It is applied"
+                  + " after the query's own LIMIT.")
           .with(CHANGES_ROWS, SettingKey.Trait.NOT_SENT_WITH_QUERY);
   public static final SettingKey<String> ADDITIONAL_TABLE_FILTERS =
       KEYS.map(
               "additional_table_filters",
-              "A map from tables to conditions, which each read of such a table applies.")
+              "A map from table names to conditions. Every read of a listed table returns"
+                  + " only the rows that meet its condition.")
           .with(CHANGES_ROWS);
   public static final SettingKey<Boolean> PREFER_COLUMN_NAME_TO_ALIAS =
       KEYS.flag(
               "prefer_column_name_to_alias",
               false,
-              "A name that both a column and an alias have means the column.")
+              "If a column and an alias have the same name, the name means the column.")
           .with(CHANGES_CLAUSES);
   public static final SettingKey<Boolean> ASTERISK_INCLUDE_ALIAS_COLUMNS =
-      KEYS.flag("asterisk_include_alias_columns", false, "An asterisk includes ALIAS columns.")
+      KEYS.flag("asterisk_include_alias_columns", false, "SELECT * includes ALIAS columns.")
           .with(CHANGES_CLAUSES);
   public static final SettingKey<Boolean> ASTERISK_INCLUDE_MATERIALIZED_COLUMNS =
       KEYS.flag(
               "asterisk_include_materialized_columns",
               false,
-              "An asterisk includes MATERIALIZED columns.")
+              "SELECT * includes MATERIALIZED columns.")
           .with(CHANGES_CLAUSES);
   public static final SettingKey<Boolean> ENABLE_POSITIONAL_ARGUMENTS =
       KEYS.flag(
@@ -121,7 +140,8 @@ public final class QueryKeys {
       KEYS.flag(
               "group_by_use_nulls",
               false,
-              "The keys that a subtotal leaves out are NULL, instead of their type's default.")
+              "In the subtotal rows of ROLLUP, CUBE and GROUPING SETS, the omitted keys are"
+                  + " NULL. With 0, they have their type's default.")
           .with(CHANGES_CLAUSES);
   public static final SettingKey<String> TOTALS_MODE =
       KEYS.choice(
@@ -141,50 +161,58 @@ public final class QueryKeys {
       KEYS.flag(
           "use_statistics",
           true,
-          "The plan of a join follows a sample of its tables' rows, and not only their sizes.");
+          "The planner estimates a join from a sample of its tables' rows. With 0, it"
+              + " uses only the tables' sizes.");
   public static final SettingKey<Boolean> ENABLE_JOIN_RUNTIME_FILTERS =
       KEYS.flag(
           "enable_join_runtime_filters",
           true,
-          "The keys of the side of a join that is held in memory choose the granules and rows of"
-              + " the other side.");
+          "A join uses the keys of the side that it holds in memory to skip granules and"
+              + " rows of the other side.");
   public static final SettingKey<Boolean> OPTIMIZE_AGGREGATION_IN_ORDER =
       KEYS.flag(
           "optimize_aggregation_in_order",
           false,
-          "A GROUP BY of the sorting key's first columns reads in key order and holds few groups.");
+          "A GROUP BY on the first columns of the sorting key reads the rows in key"
+              + " order, and so needs little memory.");
   public static final SettingKey<Boolean>
       SPLIT_PARTS_RANGES_INTO_INTERSECTING_AND_NON_INTERSECTING_FINAL =
           KEYS.flag(
               "split_parts_ranges_into_intersecting_and_non_intersecting_final",
               true,
-              "FINAL does not merge the rows of a large part whose keys no other row has.");
+              "FINAL skips the merging for those ranges of a large part whose keys occur in"
+                  + " no other row.");
   public static final SettingKey<Boolean> USE_SKIP_INDEXES =
       KEYS.flag(
           "use_skip_indexes",
           true,
-          "A SELECT uses skip indexes. A search has its text index's tokenizer either way.");
+          "A SELECT uses skip indexes. With 0, a text search still splits words with the"
+              + " tokenizer of the column's text index.");
   public static final SettingKey<Boolean> USE_SKIP_INDEXES_IF_FINAL =
       KEYS.flag(
           "use_skip_indexes_if_final",
           true,
-          "FINAL uses skip indexes, and also reads the granules that may have the same keys.");
+          "A query with FINAL uses skip indexes. It also reads the granules that may"
+              + " hold other versions of the rows that it finds.");
   public static final SettingKey<Boolean> USE_COLUMNS_CACHE =
       KEYS.flag(
               "use_columns_cache",
               true,
-              "A scan takes decoded columns from the cache, and adds those that it reads again.")
+              "A scan takes decoded columns from an in-memory cache. A column enters the"
+                  + " cache when it is read repeatedly.")
           .with(SettingKey.Trait.OWN);
   public static final SettingKey<Boolean> USE_QUERY_CONDITION_CACHE =
       KEYS.flag(
           "use_query_condition_cache",
           true,
-          "A scan skips the granules in which its condition has found no row before.");
+          "A scan skips the granules in which an earlier query with the same condition"
+              + " found no row.");
   public static final SettingKey<Boolean> COPPICE_USE_GRANULE_BOUNDS =
       KEYS.flag(
               "coppice_use_granule_bounds",
               true,
-              "A query skips granules by the least and greatest numbers and times that earlier queries have read in them.")
+              "Queries remember the least and greatest number or time of each granule that"
+                  + " they read. Later queries skip granules by those bounds.")
           .with(SettingKey.Trait.OWN);
   public static final SettingKey<Boolean> COPPICE_USE_PLAN_CACHE =
       KEYS.flag("coppice_use_plan_cache", true, "A repeated SELECT reuses its plan.")
@@ -208,42 +236,44 @@ public final class QueryKeys {
       KEYS.count(
           "max_bytes_before_external_sort",
           0,
-          "Bytes in memory above which ORDER BY and windows spill to disk; 0 for no such limit.");
+          "The bytes in memory above which ORDER BY and windows spill to disk. 0 means"
+              + " no such limit.");
   public static final SettingKey<Double> MAX_BYTES_RATIO_BEFORE_EXTERNAL_SORT =
       KEYS.float64(
           "max_bytes_ratio_before_external_sort",
           0.5,
-          "The share of the available memory above which ORDER BY and windows spill to disk; 0 for"
-              + " no such limit.");
+          "The share of the available memory above which ORDER BY and windows spill to"
+              + " disk. 0 means no such limit.");
   public static final SettingKey<Long> MAX_BYTES_BEFORE_EXTERNAL_GROUP_BY =
       KEYS.count(
           "max_bytes_before_external_group_by",
           0,
-          "Bytes in memory above which GROUP BY and DISTINCT spill to disk; 0 for no such limit.");
+          "The bytes in memory above which GROUP BY and DISTINCT spill to disk. 0 means"
+              + " no such limit.");
   public static final SettingKey<Double> MAX_BYTES_RATIO_BEFORE_EXTERNAL_GROUP_BY =
       KEYS.float64(
           "max_bytes_ratio_before_external_group_by",
           0.5,
-          "The share of the available memory above which GROUP BY and DISTINCT spill to disk; 0 for"
-              + " no such limit.");
+          "The share of the available memory above which GROUP BY and DISTINCT spill to"
+              + " disk. 0 means no such limit.");
   public static final SettingKey<Long> MAX_BYTES_BEFORE_EXTERNAL_JOIN =
       KEYS.count(
           "max_bytes_before_external_join",
           0,
-          "Bytes in memory above which a join or the set of IN spills to disk; 0 for no such"
-              + " limit.");
+          "The bytes in memory above which a join or the set of IN spills to disk. 0"
+              + " means no such limit.");
   public static final SettingKey<Double> MAX_BYTES_RATIO_BEFORE_EXTERNAL_JOIN =
       KEYS.float64(
           "max_bytes_ratio_before_external_join",
           0.5,
-          "The share of the available memory above which a join or the set of IN spills to disk; 0"
-              + " for no such limit.");
+          "The share of the available memory above which a join or the set of IN spills"
+              + " to disk. 0 means no such limit.");
   public static final SettingKey<Long> SELECT_SEQUENTIAL_CONSISTENCY =
       KEYS.count(
           "select_sequential_consistency",
           0,
-          "Above 0, a replicated table hides the parts that await their quorum, and a replica that"
-              + " lacks a confirmed part refuses the read.");
+          "Above 0, a query of a replicated table sees only inserts that have reached"
+              + " their quorum. A replica that lacks such an insert refuses the query.");
   public static final SettingKey<Boolean> CHECK_QUERY_SINGLE_VALUE_RESULT =
       KEYS.flag(
           "check_query_single_value_result",
@@ -265,21 +295,23 @@ public final class QueryKeys {
       KEYS.flag(
               "transform_null_in",
               false,
-              "IN takes NULL for a value that equals NULL, and never gives NULL.")
+              "IN treats NULL as an ordinary value that equals NULL, so its result is never NULL.")
           .with(CHANGES_CLAUSES);
 
   public static final SettingKey<Boolean> AGGREGATE_FUNCTIONS_NULL_FOR_EMPTY =
       KEYS.flag(
               "aggregate_functions_null_for_empty",
               false,
-              "An aggregate function gives NULL for no rows. Counts, arrays, tuples, maps, and functions of states are excepted.")
+              "An aggregate function of no rows returns NULL. This does not apply to counts,"
+                  + " to results that are arrays, tuples or maps, or to functions of states.")
           .with(CHANGES_CLAUSES);
 
   public static final SettingKey<Boolean> ENABLE_NAMED_COLUMNS_IN_FUNCTION_TUPLE =
       KEYS.flag(
               "enable_named_columns_in_function_tuple",
               false,
-              "A tuple of columns and aliases has their names.")
+              "The function tuple names its elements after the columns and aliases that it"
+                  + " is given.")
           .with(CHANGES_CLAUSES);
 
   public static final SettingKey<Boolean> ANY_JOIN_DISTINCT_RIGHT_TABLE_KEYS =
@@ -293,21 +325,25 @@ public final class QueryKeys {
       KEYS.flag(
               "apply_deleted_mask",
               true,
-              "With 0, a query also reads the rows that DELETE FROM has marked and no merge has removed. A restricted user needs ALTER DELETE for that.")
+              "With 0, a query also returns the rows that DELETE FROM has marked as deleted"
+                  + " and no merge has removed yet. A restricted user needs the privilege ALTER"
+                  + " DELETE to set 0.")
           .with(CHANGES_CLAUSES, CHANGES_ROWS);
 
   public static final SettingKey<Boolean> APPLY_ROW_POLICY_AFTER_FINAL =
       KEYS.flag(
               "apply_row_policy_after_final",
               true,
-              "With 0, FINAL merges only the rows that the row policies show.")
+              "Row policies filter the result of FINAL. With 0, they filter first, and FINAL"
+                  + " merges only the rows that they allow.")
           .with(CHANGES_ROWS, READONLY_MAY_CHANGE);
 
   public static final SettingKey<Boolean> EXACT_ROWS_BEFORE_LIMIT =
       KEYS.flag(
               "exact_rows_before_limit",
               false,
-              "The outermost SELECT computes and sorts all rows before its LIMIT, and reports their number.")
+              "The outermost SELECT computes and sorts all rows before it applies LIMIT, and"
+                  + " reports how many there were.")
           .with(NOT_SENT_WITH_QUERY, READONLY_MAY_CHANGE);
 
   public static final SettingKey<Boolean> DESCRIBE_COMPACT_OUTPUT =
@@ -325,7 +361,9 @@ public final class QueryKeys {
       KEYS.flag(
           "apply_mutations_on_fly",
           false,
-          "A query never gives rows that lack an unfinished UPDATE or DELETE. It fails then, where ClickHouse computes them.");
+          "A query fails if its table has an unfinished UPDATE or DELETE, so that it"
+              + " never returns outdated rows. ClickHouse applies the change while it reads"
+              + " instead.");
 
   private QueryKeys() {}
 
@@ -334,7 +372,7 @@ public final class QueryKeys {
             name,
             "SetOperationMode",
             modes,
-            "What " + operator + " without ALL or DISTINCT means; empty refuses it.")
+            "What " + operator + " without ALL or DISTINCT means. If empty, the word is required.")
         .refusing(ErrorCode.UNKNOWN_UNION)
         .with(CHANGES_CLAUSES);
   }

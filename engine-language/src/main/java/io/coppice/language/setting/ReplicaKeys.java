@@ -12,7 +12,8 @@ public final class ReplicaKeys {
       KEYS.count(
               "replicated_format_version",
               8,
-              "The newest version of log entries that is written, from 4 to 8. With 4, all znodes are those of ClickHouse 18.16.")
+              "The newest format of replication log entries that this replica writes, from 4"
+                  + " to 8. With 4, everything in ZooKeeper has the format of ClickHouse 18.16.")
           .with(OWN);
   public static final SettingKey<Boolean> SHARED_STORAGE =
       KEYS.flag(
@@ -24,25 +25,31 @@ public final class ReplicaKeys {
       KEYS.count(
               "shared_storage_sweep_period",
               21_600,
-              "Seconds between two searches for objects of a shared table that crashes have left.")
+              "The number of seconds between two searches for objects of a shared table that"
+                  + " crashes have left.")
           .with(OWN);
   public static final SettingKey<Boolean> SHARED_STORAGE_ACCEPT_OLDER_LIST =
       KEYS.flag(
               "shared_storage_accept_older_list",
               false,
-              "Objects are deleted although ZooKeeper is older than the bucket.")
+              "After ZooKeeper has gone back to an older list of a shared table's parts, the"
+                  + " table accepts that list and deletes the objects of newer parts. Their rows"
+                  + " are lost.")
           .with(OWN);
   public static final SettingKey<Boolean> SHARED_STORAGE_ALLOW_MISSING_PARTS =
       KEYS.flag(
               "shared_storage_allow_missing_parts",
               false,
-              "A shared replica answers without the parts that it cannot load.")
+              "A replica of a shared table answers queries without the rows of parts that it"
+                  + " cannot load. With 0, such a query fails.")
           .with(OWN);
   public static final SettingKey<Long> REPLICATED_RESERVE_BLOCK_NUMBER_AFTER =
       KEYS.count(
               "replicated_reserve_block_number_after",
               8,
-              "Consecutive block numbers of a replica's inserts after which each commit reserves the next; 0 for never.")
+              "After a replica's inserts have got this many consecutive block numbers, each"
+                  + " commit also reserves the next number, which saves a request to ZooKeeper. 0"
+                  + " means never.")
           .with(OWN);
   public static final SettingKey<String> COMPATIBILITY =
       KEYS.text(
@@ -54,12 +61,15 @@ public final class ReplicaKeys {
       KEYS.text(
           "auto_statistics_types",
           "basic, uniq_v2",
-          "Empty says that the merges of ClickHouse replicas add no statistics, so Coppice need not leave merges to them.");
+          "Set it to empty to declare that ClickHouse replicas of the table add no"
+              + " statistics in their merges. Coppice then need not leave the merges to those"
+              + " replicas.");
   public static final SettingKey<Long> REPLICATED_DEDUPLICATION_WINDOW =
       KEYS.count(
           "replicated_deduplication_window",
           10_000,
-          "Blocks that are remembered for deduplication.");
+          "The number of recent inserted blocks that a replicated table remembers, so"
+              + " that it can discard a retry.");
   public static final SettingKey<Long> REPLICATED_DEDUPLICATION_WINDOW_SECONDS =
       KEYS.count(
           "replicated_deduplication_window_seconds",
@@ -69,7 +79,7 @@ public final class ReplicaKeys {
       KEYS.count(
           "replicated_deduplication_window_for_async_inserts",
           10_000,
-          "Asynchronous inserts that are remembered for deduplication.");
+          "The number of asynchronous inserts that are remembered for deduplication.");
   public static final SettingKey<Long> REPLICATED_DEDUPLICATION_WINDOW_SECONDS_FOR_ASYNC_INSERTS =
       KEYS.count(
           "replicated_deduplication_window_seconds_for_async_inserts",
@@ -79,34 +89,51 @@ public final class ReplicaKeys {
       KEYS.count(
           "min_replicated_logs_to_keep",
           10,
-          "Log entries that are kept after all replicas have them.");
+          "The number of log entries that are kept after all replicas have them.");
   public static final SettingKey<Long> MAX_REPLICATED_LOGS_TO_KEEP =
       KEYS.count(
-          "max_replicated_logs_to_keep", 1000, "Log entries that are kept for an offline replica.");
+          "max_replicated_logs_to_keep",
+          1000,
+          "The number of log entries that are kept for an offline replica.");
   public static final SettingKey<Long> FINISHED_MUTATIONS_TO_KEEP =
-      KEYS.count("finished_mutations_to_keep", 100, "Finished mutations that are kept; 0 for all.");
+      KEYS.count(
+          "finished_mutations_to_keep",
+          100,
+          "The number of finished mutations that are kept. 0 means all.");
   public static final SettingKey<Long> CLEANUP_DELAY_PERIOD =
-      KEYS.count("cleanup_delay_period", 30, "Seconds from a change to the cleanup.");
+      KEYS.count(
+          "cleanup_delay_period",
+          30,
+          "The seconds between a change of the table and the cleanup of its old log"
+              + " entries and deduplication ids in ZooKeeper.");
   public static final SettingKey<Long> MAX_REPLICATED_MERGES_IN_QUEUE =
-      KEYS.count("max_replicated_merges_in_queue", 1000, "Queued merges at which planning pauses.");
+      KEYS.count(
+          "max_replicated_merges_in_queue",
+          1000,
+          "No further merge is planned while the replication queue holds this many.");
   public static final SettingKey<Long> MAX_REPLICATED_MUTATIONS_IN_QUEUE =
       KEYS.count(
-          "max_replicated_mutations_in_queue", 8, "Mutations of parts that are queued at a time.");
+          "max_replicated_mutations_in_queue",
+          8,
+          "The number of mutations of parts that are queued at a time.");
   public static final SettingKey<Duration> EXECUTE_MERGES_ON_SINGLE_REPLICA_TIME_THRESHOLD =
       KEYS.seconds(
           "execute_merges_on_single_replica_time_threshold",
           0,
-          "Seconds for which a merge is left to one replica.");
+          "For this many seconds, only one replica runs a merge, and the others wait to"
+              + " fetch its result. With 0, every replica merges.");
   public static final SettingKey<Duration> PREFER_FETCH_MERGED_PART_TIME_THRESHOLD =
       KEYS.seconds(
           "prefer_fetch_merged_part_time_threshold",
           3600,
-          "Seconds after which the result of a large merge is fetched, instead of merged here.");
+          "A replica fetches the result of a merge instead of running it, if the merge"
+              + " has waited this many seconds and exceeds prefer_fetch_merged_part_size_threshold.");
   public static final SettingKey<Long> PREFER_FETCH_MERGED_PART_SIZE_THRESHOLD =
       KEYS.count(
           "prefer_fetch_merged_part_size_threshold",
           10_737_418_240L,
-          "Bytes from which the result of an old merge is fetched, instead of merged here.");
+          "A replica fetches the result of a merge instead of running it, if the merge"
+              + " has this many bytes and has waited for prefer_fetch_merged_part_time_threshold.");
   public static final SettingKey<Long> MAX_POSTPONE_TIME_FOR_FAILED_REPLICATED_FETCHES_MS =
       KEYS.count(
           "max_postpone_time_for_failed_replicated_fetches_ms",
@@ -123,14 +150,18 @@ public final class ReplicaKeys {
           300_000,
           "The longest wait after any other failed queue entry.");
   public static final SettingKey<Boolean> ALWAYS_FETCH_MERGED_PART =
-      KEYS.flag("always_fetch_merged_part", false, "Leaves all merging to other replicas.");
+      KEYS.flag(
+          "always_fetch_merged_part",
+          false,
+          "This replica runs no merges, and fetches merged parts from the others.");
   public static final SettingKey<Boolean> REPLICATED_CAN_BECOME_LEADER =
       KEYS.flag("replicated_can_become_leader", true, "This replica plans merges.");
   public static final SettingKey<Double> REPLICATED_MAX_RATIO_OF_WRONG_PARTS =
       KEYS.float32(
           "replicated_max_ratio_of_wrong_parts",
           0.5,
-          "The share of rows in parts that ZooKeeper does not list above which the table stays read-only.");
+          "At its start, a replica stays read-only if more than this share of its rows"
+              + " is in parts that ZooKeeper does not list.");
   public static final SettingKey<Boolean> ENABLE_THE_ENDPOINT_ID_WITH_ZOOKEEPER_NAME_PREFIX =
       KEYS.flag(
           "enable_the_endpoint_id_with_zookeeper_name_prefix",

@@ -16,8 +16,9 @@ public final class ServerKeys {
               "send_logs_level",
               "LogsLevel",
               "fatal|none|error|warning|information|debug|trace|test",
-              "A native client gets lines about its statement: its error, from information on what"
-                  + " it read, and from debug on its text and memory.")
+              "Which log lines about its statement a client of the native protocol gets. The"
+                  + " statement's error is such a line. The level information adds what the"
+                  + " statement read, and debug adds its text and memory use.")
           .with(READONLY_MAY_CHANGE, NOT_SENT_WITH_QUERY, ANY_CASE);
 
   public static final SettingKey<Boolean> LOG_QUERIES =
@@ -27,21 +28,26 @@ public final class ServerKeys {
               "log_queries_min_type",
               "LogQueriesType",
               "QUERY_START|QUERY_FINISH|EXCEPTION_BEFORE_START|EXCEPTION_WHILE_PROCESSING",
-              "The first of these types of rows that system.query_log shows for the statement. QueryStart rows come only if it is set explicitly.")
+              "The earliest type of row that system.query_log shows for the statement, in"
+                  + " the order of the listed values. QueryStart rows appear only if this setting"
+                  + " is given explicitly.")
           .with(SettingKey.Trait.READONLY_MAY_CHANGE);
   public static final SettingKey<Duration> RECEIVE_TIMEOUT =
       KEYS.seconds(
           "receive_timeout",
           300,
-          "Seconds that a native connection waits for data, and SYSTEM SYNC REPLICA for the"
-              + " queue.");
+          "The number of seconds that a native connection waits for data, and SYSTEM"
+              + " SYNC REPLICA for the queue.");
   public static final SettingKey<Duration> SEND_TIMEOUT =
-      KEYS.seconds("send_timeout", 300, "Seconds that a write to a native connection may block.");
+      KEYS.seconds(
+          "send_timeout",
+          300,
+          "The number of seconds that a write to a native connection may block.");
   public static final SettingKey<Long> IDLE_CONNECTION_TIMEOUT =
       KEYS.count(
           "idle_connection_timeout",
           3600,
-          "Seconds after which an idle native connection is closed.");
+          "The number of seconds after which an idle native connection is closed.");
   public static final SettingKey<String> NETWORK_COMPRESSION_METHOD =
       KEYS.text(
           "network_compression_method",
@@ -82,28 +88,32 @@ public final class ServerKeys {
       KEYS.seconds(
               "http_receive_timeout",
               30,
-              "Seconds that an HTTP client may stall. The larger of the two HTTP timeouts applies.")
+              "The number of seconds that an HTTP client may stall. The larger of the two"
+                  + " HTTP timeouts applies.")
           .with(OF_HTTP);
   public static final SettingKey<Duration> HTTP_SEND_TIMEOUT =
       KEYS.seconds(
               "http_send_timeout",
               30,
-              "Seconds that an HTTP client may stall. The larger of the two HTTP timeouts applies.")
+              "The number of seconds that an HTTP client may stall. The larger of the two"
+                  + " HTTP timeouts applies.")
           .with(OF_HTTP);
   public static final SettingKey<Long> MAX_BACKUP_BANDWIDTH =
       KEYS.count(
           "max_backup_bandwidth",
           0,
-          "Bytes per second that each host copies in BACKUP and RESTORE; 0 for no limit.");
+          "The number of bytes per second that each host copies in BACKUP and RESTORE. 0"
+              + " means no limit.");
   public static final SettingKey<Long> BACKUP_RESTORE_FAILURE_AFTER_HOST_DISCONNECTED_FOR_SECONDS =
       KEYS.count(
               "backup_restore_failure_after_host_disconnected_for_seconds",
               5,
-              "How long a host may be without a ZooKeeper session before the operation fails; 0 for"
-                  + " no limit.")
+              "How long a host may be without a ZooKeeper session before the operation"
+                  + " fails. 0 means no limit.")
           .clickHouseDefault("3600");
   public static final SettingKey<Long> BACKUP_RESTORE_S3_RETRY_ATTEMPTS =
-      KEYS.count("backup_restore_s3_retry_attempts", 1000, "Retries of one request to S3.");
+      KEYS.count(
+          "backup_restore_s3_retry_attempts", 1000, "The number of retries of one request to S3.");
   public static final SettingKey<Long> BACKUP_RESTORE_S3_RETRY_INITIAL_BACKOFF_MS =
       KEYS.count(
           "backup_restore_s3_retry_initial_backoff_ms",
@@ -118,13 +128,14 @@ public final class ServerKeys {
       KEYS.count(
           "s3_request_timeout_ms",
           30_000,
-          "How long one read or write of a socket to S3 may block; 0 for no limit.");
+          "How long one read or write of a socket to S3 may block. 0 means no limit.");
 
   public static final SettingKey<Boolean> RESTORE_REPLACE_EXTERNAL_DICTIONARY_SOURCE_TO_NULL =
       KEYS.flag(
               "restore_replace_external_dictionary_source_to_null",
               false,
-              "RESTORE refuses a dictionary that reads a file or another server, where ClickHouse replaces its source.")
+              "RESTORE refuses a dictionary that reads a file or another server. ClickHouse"
+                  + " restores it with an empty source instead.")
           .with(SettingKey.Trait.READONLY_MAY_CHANGE);
 
   public static final SettingKey<String> LOG_COMMENT =

@@ -24,7 +24,8 @@ public final class TableKeys {
       KEYS.flag(
           "allow_summing_columns_in_partition_or_order_key",
           false,
-          "Allows the engine's arguments to name a column of a key.");
+          "Allows the list of summed columns of a SummingMergeTree to name a column of"
+              + " the partition key or the sorting key.");
   public static final SettingKey<Boolean> ADD_MINMAX_INDEX_FOR_NUMERIC_COLUMNS =
       KEYS.flag(
           "add_minmax_index_for_numeric_columns", false, "Each numeric column has a minmax index.");
@@ -45,7 +46,8 @@ public final class TableKeys {
       KEYS.flag(
           "table_readonly",
           false,
-          "Refuses every change of rows or parts, and stops merges. Replicated tables do not have it.");
+          "The table refuses every change of its rows or parts, and its merges stop."
+              + " Replicated tables do not support this setting.");
   public static final SettingKey<String> STORAGE_POLICY =
       KEYS.text("storage_policy", "default", "The storage policy whose disks hold the parts.");
   public static final SettingKey<String> DISK =
@@ -54,80 +56,98 @@ public final class TableKeys {
       KEYS.flag(
           "allow_remote_fs_zero_copy_replication",
           false,
-          "A replicated table that has it and an S3 disk is refused. On other tables it has no effect.");
+          "Coppice has no zero-copy replication, so a replicated table on an S3 disk is"
+              + " refused with 1. On other tables the setting has no effect.");
   public static final SettingKey<Long> MAX_PARTITIONS_TO_READ =
       KEYS.signed(
           "max_partitions_to_read",
           -1,
-          "Partitions that a query may read; 0 or less for no limit.");
+          "The most partitions that a query may read. 0 or less means no limit.");
   public static final SettingKey<Long> NUMBER_OF_MUTATIONS_TO_THROW =
       KEYS.count(
           "number_of_mutations_to_throw",
           1000,
-          "Unfinished mutations at which another is refused; 0 for no limit.");
+          "A new mutation is refused if the table has this many unfinished ones. 0 means"
+              + " no limit.");
   public static final SettingKey<Long> MIN_FREE_DISK_BYTES_TO_PERFORM_INSERT =
       KEYS.count(
           "min_free_disk_bytes_to_perform_insert",
           0,
-          "Free bytes on the disk below which an insert is refused.");
+          "An insert is refused if the disk has fewer free bytes than this.");
   public static final SettingKey<Long> NON_REPLICATED_DEDUPLICATION_WINDOW =
       KEYS.count(
           "non_replicated_deduplication_window",
           0,
-          "Blocks that a table which is not replicated remembers for deduplication; 0 for none.");
+          "The number of recent inserted blocks that a non-replicated table remembers,"
+              + " so that it can discard a retry. With 0, it does not deduplicate.");
   public static final SettingKey<Long> PARTS_TO_DELAY_INSERT =
       KEYS.count(
           "parts_to_delay_insert",
           1000,
-          "Active parts in a partition at which inserts are delayed.");
+          "Inserts are delayed if a partition has this many active parts.");
   public static final SettingKey<Long> PARTS_TO_THROW_INSERT =
       KEYS.count(
           "parts_to_throw_insert",
           3000,
-          "Active parts in a partition at which inserts are refused. Merges become more eager before that.");
+          "Inserts are refused if a partition has this many active parts. Merges become"
+              + " more eager as a partition nears this number.");
   public static final SettingKey<Long> INACTIVE_PARTS_TO_DELAY_INSERT =
       KEYS.count(
           "inactive_parts_to_delay_insert",
           0,
-          "Outdated parts in a partition at which inserts are delayed; 0 for no limit.");
+          "Inserts are delayed if a partition has this many replaced parts that are not"
+              + " yet deleted. 0 means no limit.");
   public static final SettingKey<Long> INACTIVE_PARTS_TO_THROW_INSERT =
       KEYS.count(
           "inactive_parts_to_throw_insert",
           0,
-          "Outdated parts in a partition at which inserts are refused; 0 for no limit.");
+          "Inserts are refused if a partition has this many replaced parts that are not"
+              + " yet deleted. 0 means no limit.");
   public static final SettingKey<Long> MAX_AVG_PART_SIZE_FOR_TOO_MANY_PARTS =
       KEYS.count(
           "max_avg_part_size_for_too_many_parts",
           1_073_741_824,
-          "The mean size of parts above which their number neither delays nor refuses inserts.");
+          "If a partition's parts are on average larger than this many bytes, their"
+              + " number neither delays nor refuses inserts.");
   public static final SettingKey<Long> MAX_PARTS_IN_TOTAL =
       KEYS.count(
           "max_parts_in_total",
           100_000,
-          "Active parts in all partitions at which inserts are refused.");
+          "Inserts are refused if the table has this many active parts in all partitions"
+              + " together.");
   public static final SettingKey<Long> MIN_DELAY_TO_INSERT_MS =
-      KEYS.count("min_delay_to_insert_ms", 10, "The shortest delay of an insert.");
+      KEYS.count(
+          "min_delay_to_insert_ms",
+          10,
+          "The shortest delay of an insert into a table with too many parts, in milliseconds.");
   public static final SettingKey<Long> MAX_DELAY_TO_INSERT =
-      KEYS.count("max_delay_to_insert", 1, "The longest delay of an insert, in seconds.");
+      KEYS.count(
+          "max_delay_to_insert",
+          1,
+          "The longest delay of an insert into a table with too many parts, in seconds.");
   public static final SettingKey<Duration> OLD_PARTS_LIFETIME =
       KEYS.seconds(
           "old_parts_lifetime",
           480,
-          "Seconds that a part stays on the disk after a merge has covered it. A longer time protects unsynced results from a power cut, and takes space.");
+          "The seconds for which a part stays on the disk after a merge has replaced it."
+              + " A longer time takes space, but protects against a power cut if merged parts"
+              + " are not synced.");
   public static final SettingKey<Boolean> REMOVE_EMPTY_PARTS =
       KEYS.flag("remove_empty_parts", true, "Parts without rows are dropped.");
   public static final SettingKey<Long> MAX_SUSPICIOUS_BROKEN_PARTS =
       KEYS.count(
           "max_suspicious_broken_parts",
           100,
-          "Broken parts that are moved to detached/ when the table is loaded. With more, it is not loaded.");
+          "When the table is loaded, up to this many broken parts are moved to"
+              + " detached/. If there are more, the table is not loaded.");
   public static final SettingKey<Long> MAX_SUSPICIOUS_BROKEN_PARTS_BYTES =
       KEYS.count(
           "max_suspicious_broken_parts_bytes",
           1_073_741_824,
-          "Bytes of broken parts that are moved to detached/ when the table is loaded. With more, it is not loaded.");
+          "When the table is loaded, broken parts of up to this many bytes in total are"
+              + " moved to detached/. If there are more, the table is not loaded.");
   public static final SettingKey<Long> MAX_PROJECTIONS =
-      KEYS.count("max_projections", 25, "Projections that the table may have.");
+      KEYS.count("max_projections", 25, "The most projections that the table may have.");
   public static final SettingKey<Boolean> MATERIALIZE_PROJECTIONS_ON_INSERT =
       KEYS.flag("materialize_projections_on_insert", true, "Inserts write the projections.");
   public static final SettingKey<Boolean> MATERIALIZE_PROJECTIONS_ON_MERGE =
@@ -140,7 +160,8 @@ public final class TableKeys {
           "deduplicate_merge_projection_mode",
           "DeduplicateMergeProjectionMode",
           "throw|drop|rebuild|ignore",
-          "What a merge that combines or deduplicates rows does with projections; throw refuses them for such tables.");
+          "What a merge that combines or deduplicates rows does with projections. With"
+              + " throw, such a table cannot have projections.");
   public static final SettingKey<String> LIGHTWEIGHT_MUTATION_PROJECTION_MODE =
       KEYS.choice(
           "lightweight_mutation_projection_mode",

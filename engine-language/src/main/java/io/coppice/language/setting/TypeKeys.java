@@ -26,21 +26,27 @@ public final class TypeKeys {
               "coppice_function_rules",
               "FunctionRules",
               "current|former|throw",
-              "With former, CAST to DateTime drops the zone, toUnixTimestamp wraps, an aggregate takes the NULL of a Variant or Dynamic for a value, and a tuple or array that would be NULL has default values. With throw, a call for which that matters is an error.")
+              "The value former restores old rules of some functions: CAST to DateTime drops"
+                  + " the time zone, toUnixTimestamp wraps around, aggregates count the NULL of a"
+                  + " Variant or Dynamic as a value, and a tuple or array that would be NULL holds"
+                  + " default values. The value throw fails each call whose result depends on the"
+                  + " choice.")
           .with(SettingKey.Trait.OWN, SettingKey.Trait.CHANGES_CLAUSES);
 
   public static final SettingKey<Boolean> CAST_STRING_TO_VARIANT_USE_INFERENCE =
       KEYS.flag(
               "cast_string_to_variant_use_inference",
               true,
-              "CAST to Variant reads a string as the first member that takes its text.")
+              "CAST of a string to Variant parses the string as the first of the Variant's"
+                  + " types that accepts it.")
           .with(CHANGES_VALUES);
 
   public static final SettingKey<Boolean> CAST_STRING_TO_DYNAMIC_USE_INFERENCE =
       KEYS.flag(
               "cast_string_to_dynamic_use_inference",
               false,
-              "CAST to Dynamic reads a string as the type that its text shows.")
+              "CAST of a string to Dynamic parses the string, and infers the value's type"
+                  + " from it.")
           .with(CHANGES_VALUES);
 
   public static final SettingKey<Boolean> FUNCTION_JSON_VALUE_RETURN_TYPE_ALLOW_NULLABLE =
@@ -61,52 +67,54 @@ public final class TypeKeys {
       KEYS.flag(
               "use_variant_as_common_type",
               true,
-              "Branches, elements and queries of a UNION without a common type give a Variant.")
+              "If the branches of a condition, the elements of an array or the queries of a"
+                  + " UNION have no common type, the result is a Variant.")
           .with(CHANGES_VALUES);
 
   public static final SettingKey<Boolean> DYNAMIC_THROW_ON_TYPE_MISMATCH =
       KEYS.flag(
               "dynamic_throw_on_type_mismatch",
               true,
-              "A function fails for a Dynamic value of a type that it does not take; else it gives"
-                  + " NULL.")
+              "A function fails for a Dynamic value of a type that it does not take. With 0,"
+                  + " it gives NULL.")
           .with(CHANGES_VALUES);
 
   public static final SettingKey<Boolean> VARIANT_THROW_ON_TYPE_MISMATCH =
       KEYS.flag(
               "variant_throw_on_type_mismatch",
               true,
-              "A function fails for a Variant value of a type that it does not take; else it gives"
-                  + " NULL.")
+              "A function fails for a Variant value of a type that it does not take. With 0,"
+                  + " it gives NULL.")
           .with(CHANGES_VALUES);
 
   public static final SettingKey<Boolean> USE_VARIANT_DEFAULT_IMPLEMENTATION_FOR_COMPARISONS =
       KEYS.flag(
               "use_variant_default_implementation_for_comparisons",
               true,
-              "Operators compare the values inside Variants; else the names of their types come"
-                  + " first.")
+              "Comparison operators compare the values inside Variants. With 0, they compare"
+                  + " the names of the values' types first.")
           .with(CHANGES_VALUES);
 
   public static final SettingKey<Boolean> ALLOW_SUSPICIOUS_VARIANT_TYPES =
       KEYS.flag(
               "allow_suspicious_variant_types",
               false,
-              "A column or a CAST may have a Variant with members that have a common type.")
+              "Allows a Variant of similar types, such as two integer types, although a text"
+                  + " could be read as either.")
           .with(CHANGES_CLAUSES, CHANGES_ROWS);
 
   public static final SettingKey<Boolean> ALLOW_SUSPICIOUS_TYPES_IN_GROUP_BY =
       KEYS.flag(
               "allow_suspicious_types_in_group_by",
               false,
-              "GROUP BY and PARTITION BY take Variant and Dynamic.")
+              "Allows Variant and Dynamic values in GROUP BY and PARTITION BY.")
           .with(CHANGES_CLAUSES, CHANGES_ROWS);
 
   public static final SettingKey<Boolean> ALLOW_SUSPICIOUS_TYPES_IN_ORDER_BY =
       KEYS.flag(
               "allow_suspicious_types_in_order_by",
               false,
-              "The ORDER BY of a query takes Variant and Dynamic.")
+              "Allows Variant and Dynamic values in the ORDER BY of a query.")
           .with(CHANGES_CLAUSES, CHANGES_ROWS);
 
   public static final SettingKey<Boolean> ALLOW_DYNAMIC_TYPE_IN_JOIN_KEYS =

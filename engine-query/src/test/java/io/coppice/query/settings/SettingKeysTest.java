@@ -194,13 +194,13 @@ class SettingKeysTest {
     List<String> sentences = new ArrayList<>(List.of(key.description()));
     if (key.has(Trait.OWN)) {
       if (!key.name().startsWith("coppice_")) {
-        sentences.add("It is Coppice's own.");
+        sentences.add("Only Coppice has this setting.");
       }
     } else if (!key.clickHouseDefault().equals(key.defaultText())) {
       sentences.add("ClickHouse's default is " + key.clickHouseDefault() + ".");
     }
     if (key.has(Trait.OF_HTTP)) {
-      sentences.add("Give it in the URL or the profile.");
+      sentences.add("Set it in the request's URL or the user's profile.");
     }
     return String.join(" ", sentences);
   }
@@ -216,14 +216,14 @@ class SettingKeysTest {
                       .map(one -> code(one.name()))
                       .collect(joined());
               if (!names.isEmpty()) {
-                out.append("\n**").append(reason).append("**\n").append(names).append('\n');
+                out.append("\n**").append(reason).append("**\n\n").append(names).append('\n');
               }
             });
     return out.toString();
   }
 
   private static String code(String text) {
-    return "`" + (text.isEmpty() ? "''" : text) + "`";
+    return "`" + (text.isEmpty() ? "''" : text.replace("\n", "\\n").replace("\t", "\\t")) + "`";
   }
 
   private static Collector<CharSequence, ?, String> joined() {
