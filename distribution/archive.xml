@@ -14,6 +14,12 @@
       <source>coppice.cmd</source>
       <outputDirectory>bin</outputDirectory>
     </file>
+    <file>
+      <!-- Not in lib, which is one class path: this jar has the same classes as the modules. -->
+      <source>../driver/target/coppice-jdbc-${project.version}.jar</source>
+      <outputDirectory>jdbc</outputDirectory>
+      <fileMode>0644</fileMode>
+    </file>
   </files>
   <fileSets>
     <fileSet>
@@ -23,6 +29,10 @@
         <include>LICENSE</include>
         <include>*.md</include>
         <include>docs/**</include>
+        <include>.ci/keeper-suites/exceptions.txt</include>
+        <include>examples/README.md</include>
+        <include>examples/spark/*.java</include>
+        <include>examples/src/main/**</include>
       </includes>
     </fileSet>
     <fileSet>

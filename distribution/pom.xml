@@ -10,7 +10,7 @@
   <artifactId>distribution</artifactId>
   <packaging>pom</packaging>
   <name>Coppice distribution</name>
-  <description>The archive with bin/coppice and its libraries.</description>
+  <description>The archive with bin/coppice and its libraries, the JDBC driver, the manual and the examples.</description>
 
   <properties>
     <maven.install.skip>true</maven.install.skip>
@@ -22,6 +22,20 @@
     <dependency>
       <groupId>io.coppice</groupId>
       <artifactId>engine-cli</artifactId>
+    </dependency>
+    <dependency>
+      <!-- Only for the order of the build. archive.xml takes the jar from that module's directory. -->
+      <groupId>io.coppice</groupId>
+      <artifactId>coppice-jdbc</artifactId>
+      <version>${project.version}</version>
+      <type>pom</type>
+      <scope>provided</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
   </dependencies>
 
