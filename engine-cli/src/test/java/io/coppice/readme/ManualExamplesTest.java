@@ -30,7 +30,7 @@ class ManualExamplesTest {
   private static final Pattern NOT_ABOUT_USE =
       Pattern.compile(
           "docs/(reference/(errors|functions|records|settings|unsupported-settings)|testing/.*"
-              + "|development/.*|releases/.*|operations/(upgrading|data-warnings)|ARCHITECTURE)\\.md|CONTRIBUTING\\.md");
+              + "|development/.*|releases/.*|ARCHITECTURE)\\.md|CONTRIBUTING\\.md");
 
   @TempDir Path directory;
 

@@ -1,7 +1,7 @@
 /**
- * Agreement through ZooKeeper or Keeper, as protocols see it: {@link
- * io.coppice.coordination.Coordinator} is one session, in which a call is one round trip and ends
- * in an answer, a refusal or silence. Any thread may call it.
+ * The interface through which replicas use ZooKeeper or a keeper. {@link
+ * io.coppice.coordination.Coordinator} is one session. Each call is one round trip, and ends with
+ * an answer, a refusal or no reply. Any thread may call it.
  *
  * <p>Public API.
  */

@@ -1,7 +1,7 @@
 /**
- * An engine as a process among ClickHouse servers: {@link io.coppice.server.CoppiceServer} stays,
- * {@link io.coppice.server.BulkLoad} brings parts and leaves. A shell: it starts threads and reads
- * the clock.
+ * The server and the bulk loader. {@link io.coppice.server.CoppiceServer} serves an engine to
+ * clients and other replicas, and {@link io.coppice.server.BulkLoad} adds parts to a replicated
+ * table. This package starts threads and reads the clock.
  *
  * <p>Public API.
  */

@@ -1,7 +1,6 @@
 /**
- * How code works in the background and waits without having threads: {@link
- * io.coppice.base.duty.Scheduler} is the seam, with pools on one side and a seeded order on the
- * other. Any thread may call it.
+ * Background tasks and waiting. {@link io.coppice.base.duty.Scheduler} runs the tasks, either on
+ * thread pools or, in a simulation, in an order that a seed decides. Any thread may call it.
  *
  * <p>Public API.
  */

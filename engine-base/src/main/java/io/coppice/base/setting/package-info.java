@@ -1,6 +1,6 @@
 /**
- * What an operator may set: {@link io.coppice.base.setting.Setting} declares a number once, with
- * its limits and its words; pages are generated from these. Immutable; any thread may use them.
+ * Numeric settings. {@link io.coppice.base.setting.Setting} declares one with its limits and its
+ * description, from which pages are generated. Immutable; any thread may use them.
  *
  * <p>Public API.
  */

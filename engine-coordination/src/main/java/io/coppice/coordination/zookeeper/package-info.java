@@ -1,5 +1,5 @@
 /**
- * The only door to Curator and ZooKeeper: {@link
+ * The connection to ZooKeeper. No other package uses Curator or ZooKeeper's client. {@link
  * io.coppice.coordination.zookeeper.ZooKeeperEnsemble} owns the connection and its threads. Any
  * thread may call it.
  *

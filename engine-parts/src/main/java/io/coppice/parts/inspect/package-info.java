@@ -1,5 +1,5 @@
 /**
- * A whole part looked through for damage and contradictions. Start with {@link
+ * Checks a whole part for damage and inconsistencies. Start with {@link
  * io.coppice.parts.inspect.PartInspector}. Reads only; belongs to one thread.
  *
  * <p>Public API.
