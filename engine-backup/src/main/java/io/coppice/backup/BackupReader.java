@@ -117,7 +117,7 @@ public final class BackupReader implements Closeable {
                 () ->
                     EngineException.of(
                         ErrorCode.BACKUP_ENTRY_NOT_FOUND,
-                        "backup %s has no %s; it has %s",
+                        "backup %s does not contain %s; it has %s",
                         chain.describe(),
                         name,
                         files("metadata").stream().map(BackupFile::name).limit(20).toList()));

@@ -71,7 +71,8 @@ final class AnyCaseNames extends CalciteCatalogReader {
     if (found.size() > 1) {
       throw EngineException.of(
           ErrorCode.AMBIGUOUS_IDENTIFIER,
-          "the name %s may mean any of %s; write it in the case of one of them",
+          "the name %s matches several names that differ only in case: %s; spell it"
+              + " exactly as one of them",
           written,
           found);
     }

@@ -51,7 +51,8 @@ public final class CoppiceSchemaFactory implements SchemaFactory {
     if (!given.contains(known.get(0)) || !known.containsAll(given)) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "schema %s has the operands %s; expected some of %s or of %s, with the first one",
+          "schema %s has the operands %s; expected either some of %s or some of %s, always"
+              + " including the first of that list",
           name,
           given,
           OF_DIRECTORY,

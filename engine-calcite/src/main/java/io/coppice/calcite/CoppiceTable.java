@@ -142,7 +142,7 @@ final class CoppiceTable extends AbstractQueryableTable
   public <T> Queryable<T> asQueryable(QueryProvider provider, SchemaPlus schema, String tableName) {
     throw new EngineException(
         ErrorCode.NOT_IMPLEMENTED,
-        "table " + name + " is read by SQL or RelBuilder, not as a Queryable");
+        "table " + name + " cannot be read as a Queryable; read it with SQL or RelBuilder");
   }
 
   @Override

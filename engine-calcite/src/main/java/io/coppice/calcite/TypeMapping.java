@@ -178,7 +178,7 @@ record TypeMapping(RelDataType type, UnaryOperator<Object> reading, UnaryOperato
     } catch (DateTimeParseException e) {
       throw new EngineException(
           ErrorCode.CANNOT_PARSE_DATETIME,
-          "'" + text + "' is not like 2026-01-31 23:59:59.123456",
+          "'" + text + "' is not a timestamp; expected one like 2026-01-31 23:59:59.123456",
           e);
     }
   }

@@ -181,8 +181,8 @@ final class WideTime {
       if (changed.size() < map.size()) {
         throw EngineException.of(
             ErrorCode.VALUE_IS_OUT_OF_RANGE_OF_DATA_TYPE,
-            "two keys of a map are in one millisecond, and the difference is finer than the"
-                + " milliseconds of a result; set the schema's fineTimes to text");
+            "two keys of a map fall into the same millisecond, and Calcite's results keep"
+                + " only milliseconds; set the schema's fineTimes to text");
       }
       return changed;
     }
@@ -222,8 +222,8 @@ final class WideTime {
     if (time.get(ChronoField.NANO_OF_SECOND) % 1_000_000 != 0) {
       throw EngineException.of(
           ErrorCode.VALUE_IS_OUT_OF_RANGE_OF_DATA_TYPE,
-          "the time %s is finer than the milliseconds in which Calcite computes here; with"
-              + " jdbc:calcite-coppice: write CAST(x AS TIMESTAMP(3)), or set the schema's"
+          "the time %s has digits below a millisecond, which Calcite cannot keep here."
+              + " With jdbc:calcite-coppice: write CAST(x AS TIMESTAMP(3)). Or set the schema's"
               + " fineTimes to text, which keeps the digits, or to cut, which drops them",
           format(NANOS_DIGITS).format(time));
     }

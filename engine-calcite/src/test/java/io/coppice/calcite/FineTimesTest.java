@@ -38,7 +38,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A standard TIMESTAMP has six digits, and Calcite computes in milliseconds. */
 class FineTimesTest {
   private static final String ZONE = "America/Los_Angeles";
-  private static final String FINER = "is finer than the milliseconds";
+  private static final String FINER = "has digits below a millisecond";
 
   @TempDir static Path directory;
   private static CalciteFixture db;

@@ -92,7 +92,7 @@ class NamesAndRulesTest {
   void aNameWithSeveralMeaningsFails(String sql) throws SQLException {
     try (Connection calcite = db.connect(Way.COPPICE_DRIVER)) {
       assertThatThrownBy(() -> calcite.prepareStatement(sql))
-          .hasStackTraceContaining("may mean any of");
+          .hasStackTraceContaining("differ only in case");
     }
   }
 

@@ -37,10 +37,14 @@ public final class Main {
       status = run(shell, arguments);
     } catch (OutOfMemoryError e) {
       shell.error(
-          "not enough memory: " + e.getMessage() + "; give more, as by COPPICE_OPTS=-Xmx4g");
+          "not enough memory: "
+              + e.getMessage()
+              + "; give the JVM a larger heap, for example with COPPICE_OPTS=-Xmx4g");
       status = ExitStatus.FAILURE;
     } catch (StackOverflowError e) {
-      shell.error("nested too deeply");
+      shell.error(
+          "the statement or its data is nested too deeply; simplify it, or raise the stack"
+              + " size with COPPICE_OPTS=-Xss16m");
       status = ExitStatus.FAILURE;
     }
     System.exit(status);

@@ -84,7 +84,7 @@ class BackupCommandsTest {
     assertThat(backups.toFile().list()).containsExactlyInAnyOrder("1", "3", "4", "good");
     assertThat(Cli.run("backup", "prune", backups, "--keep", 0).err()).contains("at least 1");
     assertThat(Cli.run("backup", "prune", backups.resolve("4"), "--keep", 1).err())
-        .contains("is a backup");
+        .contains("is itself a backup");
   }
 
   @Test

@@ -225,7 +225,7 @@ class FindingKindsTest {
           "INSERT INTO t SETTINGS coppice_producer = 'p', coppice_producer_sequence = 0 VALUES (1), (2)",
           "INSERT INTO fresh VALUES (1)",
           "EXCHANGE TABLES t AND fresh");
-      assertError(server, FindingKind.UNKNOWN_PRODUCERS, "default.t does not know which rows");
+      assertError(server, FindingKind.UNKNOWN_PRODUCERS, "default.t does not know the positions");
       sql(server, "SYSTEM SET PRODUCER 'p' TO 1 IN TABLE t");
       assertWell(server);
     }

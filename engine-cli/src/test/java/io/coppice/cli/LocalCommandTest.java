@@ -131,7 +131,7 @@ class LocalCommandTest {
     Path config = directory.resolve("config.yaml");
     Files.writeString(config, "# Zoë\nmacros:\n  shard: a\n", StandardCharsets.ISO_8859_1);
     assertThat(local("", "--config", config, "-q", "SELECT 1").err())
-        .contains("config.yaml has no zookeeper");
+        .contains("config.yaml has none of the sections zookeeper");
     Files.writeString(config, "macros:\n  shard: Zoë\n", StandardCharsets.ISO_8859_1);
     assertThat(local("", "--config", config, "-q", "SELECT 1").err())
         .contains("config.yaml is not in UTF-8");

@@ -97,7 +97,7 @@ class ReplicaCommandsTest {
                       "--http-port",
                       server.addresses().get(0).getPort())
                   .err())
-          .contains("is it in use");
+          .contains("no other program uses the port");
     }
   }
 

@@ -62,8 +62,9 @@ public final class Requests {
       if (sizeBytes > limitBytes) {
         throw EngineException.of(
             ErrorCode.KEEPER_EXCEPTION,
-            "a transaction of %d operations, the first %s, has %d bytes, but ZooKeeper takes %d;"
-                + " do less at once, or raise jute.maxbuffer there and max_request_size of this ZooKeeper here",
+            "a ZooKeeper transaction of %d operations, beginning with %s, has %d bytes, but"
+                + " the limit is %d; change less in one statement, or raise both jute.maxbuffer on"
+                + " ZooKeeper and max_request_size in this server's ZooKeeper settings",
             ops.size(),
             ops.get(0),
             sizeBytes,

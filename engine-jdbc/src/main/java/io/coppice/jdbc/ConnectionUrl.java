@@ -87,7 +87,9 @@ record ConnectionUrl(
     boolean transactions = takeFlag(options, "transactions");
     boolean keep = takeFlag(options, "keep");
     String location = location(halves[0]);
-    Check.argument(!keep || location.startsWith("temp:"), "the option keep is for temp:NAME");
+    Check.argument(
+        !keep || location.startsWith("temp:"),
+        "the option keep works only with a URL of the form temp:NAME");
     Map<String, String> engine = new LinkedHashMap<>(options);
     engine.keySet().retainAll(ENGINE_OPTIONS);
     options.keySet().removeAll(ENGINE_OPTIONS);

@@ -52,7 +52,14 @@ final class CoppiceArray implements Array {
   @Override
   public Object[] getArray(long first, int count) throws SQLException {
     if (first < 1 || first > elements.length + 1L || count < 0) {
-      throw Errors.usage(count + " elements from " + first + " of " + elements.length);
+      throw Errors.usage(
+          "can't take "
+              + count
+              + " elements from position "
+              + first
+              + " of an array of "
+              + elements.length
+              + "; positions count from 1");
     }
     return Arrays.copyOfRange(
         elements, (int) first - 1, (int) Math.min(elements.length, first - 1 + count));

@@ -318,7 +318,7 @@ final class CoppiceConnection extends Unwrappable implements Connection {
   public void rollback() throws SQLException {
     if (endTransaction(this::rollBack)) {
       throw new SQLNonTransientException(
-          "nothing was rolled back, and the changes since the last commit stay: "
+          "nothing was rolled back, and the changes since the last commit remain stored: "
               + Errors.NO_TRANSACTIONS,
           "25000",
           ErrorCode.NOT_IMPLEMENTED.number());
@@ -547,7 +547,7 @@ final class CoppiceConnection extends Unwrappable implements Connection {
   @Override
   public boolean isValid(int timeoutSeconds) throws SQLException {
     if (timeoutSeconds < 0) {
-      throw Errors.usage("a timeout of " + timeoutSeconds + " seconds");
+      throw Errors.usage("the timeout is " + timeoutSeconds + " seconds, expected 0 or more");
     }
     try {
       engine.requireOpen();

@@ -98,7 +98,10 @@ public final class CoppiceDataSource implements DataSource {
   @Override
   public <T> T unwrap(Class<T> type) throws SQLException {
     if (!isWrapperFor(type)) {
-      throw Errors.usage("the data source wraps no " + type.getName());
+      throw Errors.usage(
+          "the data source cannot be unwrapped as "
+              + type.getName()
+              + "; check with isWrapperFor first");
     }
     return type.cast(type == Engine.class ? engine : this);
   }

@@ -60,7 +60,11 @@ final class CoppicePreparedStatement extends ParameterSetters {
     for (int i = 0; i < values.length; i++) {
       if (values[i] == UNSET) {
         throw Errors.of(
-            ErrorCode.UNKNOWN_QUERY_PARAMETER, "parameter " + (i + 1) + " is not set", null);
+            ErrorCode.UNKNOWN_QUERY_PARAMETER,
+            "parameter "
+                + (i + 1)
+                + " is not set; set every parameter before you execute the statement",
+            null);
       }
     }
   }
@@ -73,7 +77,9 @@ final class CoppicePreparedStatement extends ParameterSetters {
 
   @Override
   Errors.Call<QueryResult> text(String sql) throws SQLException {
-    throw Errors.usage("a prepared statement runs no other text");
+    throw Errors.usage(
+        "a PreparedStatement cannot execute another SQL text; call the method without a"
+            + " text, or use a Statement");
   }
 
   @Override

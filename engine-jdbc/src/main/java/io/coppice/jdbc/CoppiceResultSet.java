@@ -79,7 +79,9 @@ final class CoppiceResultSet extends ForwardOnlyResultSet {
     onRow = false;
     requireOpen();
     if (arrow != null) {
-      throw Errors.usage("the rows of this result set are read as Arrow");
+      throw Errors.usage(
+          "the rows of this result set are being read as Arrow, so next() cannot read them"
+              + " too; run the query again");
     }
     try {
       onRow = rowNumber < maxRows && cursor.next();
@@ -355,7 +357,10 @@ final class CoppiceResultSet extends ForwardOnlyResultSet {
       return null;
     }
     if (!(type(column).type().bare() instanceof DataType.ArrayType array)) {
-      throw Errors.of(ErrorCode.CANNOT_CONVERT_TYPE, "column " + column + " is no array", null);
+      throw Errors.of(
+          ErrorCode.CANNOT_CONVERT_TYPE,
+          "column " + column + " is not an array; read it with getObject",
+          null);
     }
     Class<?> element = ColumnValues.of(array.element(), batches.zone).javaClass();
     return new CoppiceArray(
@@ -403,7 +408,9 @@ final class CoppiceResultSet extends ForwardOnlyResultSet {
     }
     requireOpen();
     if (rowNumber > 0) {
-      throw Errors.usage("a result set is read as Arrow only before the first call of next()");
+      throw Errors.usage(
+          "a result set can be read as Arrow only before the first call of next(); run the"
+              + " query again");
     }
     if (arrow == null) {
       arrow = new ResultArrowReader(batches, maxRows, statement.connection.engine().allocator());

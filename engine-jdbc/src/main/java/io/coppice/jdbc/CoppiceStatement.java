@@ -126,7 +126,7 @@ class CoppiceStatement extends Unwrappable implements Statement {
 
   final ResultSet query(Errors.Call<QueryResult> statement) throws SQLException {
     if (!run(statement)) {
-      throw Errors.usage("the statement was executed, but it gives no rows; use executeUpdate");
+      throw Errors.usage("the statement was executed, but it returns no rows; use executeUpdate");
     }
     return getResultSet();
   }
@@ -141,7 +141,7 @@ class CoppiceStatement extends Unwrappable implements Statement {
 
   private static SQLException givesRows() {
     return Errors.usage(
-        "the statement was started, but it gives rows; use executeQuery or execute");
+        "the statement was started, but it returns rows; use executeQuery or execute");
   }
 
   /** A result of rows that are at hand. Closing it closes this statement. */
@@ -196,7 +196,10 @@ class CoppiceStatement extends Unwrappable implements Statement {
   /** No table has an identity column, so there is no key to return. */
   static void requireKeysOption(int generatedKeys) throws SQLException {
     if (generatedKeys != NO_GENERATED_KEYS && generatedKeys != RETURN_GENERATED_KEYS) {
-      throw Errors.usage(generatedKeys + " is no option for generated keys");
+      throw Errors.usage(
+          generatedKeys
+              + " is not a valid option for generated keys; use Statement.RETURN_GENERATED_KEYS"
+              + " or NO_GENERATED_KEYS");
     }
   }
 
@@ -446,7 +449,7 @@ class CoppiceStatement extends Unwrappable implements Statement {
   @Override
   public final void setMaxFieldSize(int bytes) throws SQLException {
     if (bytes != 0) {
-      throw Errors.unsupported("cutting values short");
+      throw Errors.unsupported("truncating values with setMaxFieldSize");
     }
   }
 

@@ -131,6 +131,11 @@ final class Errors {
         of(ErrorCode.NOT_IMPLEMENTED, what + " is not supported", null);
   }
 
+  static SQLFeatureNotSupportedException unsupported(String what, String instead) {
+    return (SQLFeatureNotSupportedException)
+        of(ErrorCode.NOT_IMPLEMENTED, what + " is not supported; " + instead, null);
+  }
+
   /** For a call that JDBC does not allow at this moment, or with these arguments. */
   static SQLException usage(String problem) {
     return of(ErrorCode.BAD_ARGUMENTS, problem, null);

@@ -111,7 +111,7 @@ abstract class ForwardOnlyResultSet extends Unwrappable implements ResultSet {
 
   @Override
   public final String getCursorName() throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw Errors.unsupported("a named cursor");
   }
 
   @Override
@@ -131,42 +131,42 @@ abstract class ForwardOnlyResultSet extends Unwrappable implements ResultSet {
 
   @Override
   public final boolean isLast() throws SQLException {
-    throw Errors.unsupported("isLast() of a forward-only result set");
+    throw forwardOnly("isLast()");
   }
 
   @Override
   public final void beforeFirst() throws SQLException {
-    throw Errors.unsupported("beforeFirst() of a forward-only result set");
+    throw forwardOnly("beforeFirst()");
   }
 
   @Override
   public final void afterLast() throws SQLException {
-    throw Errors.unsupported("afterLast() of a forward-only result set");
+    throw forwardOnly("afterLast()");
   }
 
   @Override
   public final boolean first() throws SQLException {
-    throw Errors.unsupported("first() of a forward-only result set");
+    throw forwardOnly("first()");
   }
 
   @Override
   public final boolean last() throws SQLException {
-    throw Errors.unsupported("last() of a forward-only result set");
+    throw forwardOnly("last()");
   }
 
   @Override
   public final boolean absolute(int rows) throws SQLException {
-    throw Errors.unsupported("absolute() of a forward-only result set");
+    throw forwardOnly("absolute()");
   }
 
   @Override
   public final boolean relative(int rows) throws SQLException {
-    throw Errors.unsupported("relative() of a forward-only result set");
+    throw forwardOnly("relative()");
   }
 
   @Override
   public final boolean previous() throws SQLException {
-    throw Errors.unsupported("previous() of a forward-only result set");
+    throw forwardOnly("previous()");
   }
 
   @Override
@@ -186,233 +186,233 @@ abstract class ForwardOnlyResultSet extends Unwrappable implements ResultSet {
 
   @Override
   public final void updateNull(int column) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateBoolean(int column, boolean value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateByte(int column, byte value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateShort(int column, short value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateInt(int column, int value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateLong(int column, long value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateFloat(int column, float value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateDouble(int column, double value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateBigDecimal(int column, BigDecimal value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateString(int column, String value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateBytes(int column, byte[] value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateDate(int column, Date value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateTime(int column, Time value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateTimestamp(int column, Timestamp value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateAsciiStream(int column, InputStream value, int length)
       throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateBinaryStream(int column, InputStream value, int length)
       throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateCharacterStream(int column, Reader value, int length)
       throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateObject(int column, Object value, int length) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateObject(int column, Object value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateNull(String column) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateBoolean(String column, boolean value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateByte(String column, byte value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateShort(String column, short value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateInt(String column, int value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateLong(String column, long value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateFloat(String column, float value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateDouble(String column, double value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateBigDecimal(String column, BigDecimal value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateString(String column, String value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateBytes(String column, byte[] value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateDate(String column, Date value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateTime(String column, Time value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateTimestamp(String column, Timestamp value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateAsciiStream(String column, InputStream value, int length)
       throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateBinaryStream(String column, InputStream value, int length)
       throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateCharacterStream(String column, Reader value, int length)
       throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateObject(String column, Object value, int length) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateObject(String column, Object value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void insertRow() throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateRow() throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void deleteRow() throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void refreshRow() throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void cancelRowUpdates() throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void moveToInsertRow() throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void moveToCurrentRow() throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
@@ -482,42 +482,42 @@ abstract class ForwardOnlyResultSet extends Unwrappable implements ResultSet {
 
   @Override
   public final void updateRef(int column, Ref value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateRef(String column, Ref value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateBlob(int column, Blob value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateBlob(String column, Blob value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateClob(int column, Clob value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateClob(String column, Clob value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateArray(int column, Array value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateArray(String column, Array value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
@@ -532,32 +532,32 @@ abstract class ForwardOnlyResultSet extends Unwrappable implements ResultSet {
 
   @Override
   public final void updateRowId(int column, RowId value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateRowId(String column, RowId value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateNString(int column, String value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateNString(String column, String value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateNClob(int column, NClob value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateNClob(String column, NClob value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
@@ -582,12 +582,12 @@ abstract class ForwardOnlyResultSet extends Unwrappable implements ResultSet {
 
   @Override
   public final void updateSQLXML(int column, SQLXML value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateSQLXML(String column, SQLXML value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
@@ -603,153 +603,162 @@ abstract class ForwardOnlyResultSet extends Unwrappable implements ResultSet {
   @Override
   public final void updateNCharacterStream(int column, Reader value, long length)
       throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateNCharacterStream(String column, Reader value, long length)
       throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateAsciiStream(int column, InputStream value, long length)
       throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateBinaryStream(int column, InputStream value, long length)
       throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateCharacterStream(int column, Reader value, long length)
       throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateAsciiStream(String column, InputStream value, long length)
       throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateBinaryStream(String column, InputStream value, long length)
       throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateCharacterStream(String column, Reader value, long length)
       throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateBlob(int column, InputStream value, long length) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateBlob(String column, InputStream value, long length) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateClob(int column, Reader value, long length) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateClob(String column, Reader value, long length) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateNClob(int column, Reader value, long length) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateNClob(String column, Reader value, long length) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateNCharacterStream(int column, Reader value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateNCharacterStream(String column, Reader value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateAsciiStream(int column, InputStream value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateBinaryStream(int column, InputStream value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateCharacterStream(int column, Reader value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateAsciiStream(String column, InputStream value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateBinaryStream(String column, InputStream value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateCharacterStream(String column, Reader value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateBlob(int column, InputStream value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateBlob(String column, InputStream value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateClob(int column, Reader value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateClob(String column, Reader value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateNClob(int column, Reader value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final void updateNClob(String column, Reader value) throws SQLException {
-    throw Errors.unsupported("updating a result set");
+    throw readOnly();
   }
 
   @Override
   public final <T> T getObject(String label, Class<T> type) throws SQLException {
     return getObject(findColumn(label), type);
+  }
+
+  private static SQLException readOnly() {
+    return Errors.unsupported("updating a result set", "use an INSERT, UPDATE or DELETE statement");
+  }
+
+  private static SQLException forwardOnly(String method) {
+    return Errors.unsupported(
+        method + " of a forward-only result set", "read the rows in order with next()");
   }
 }

@@ -51,7 +51,7 @@ final class TargetTypes {
           e instanceof ArithmeticException
               ? ErrorCode.VALUE_IS_OUT_OF_RANGE_OF_DATA_TYPE
               : ErrorCode.CANNOT_CONVERT_TYPE,
-          value + " is no value of " + JDBCType.valueOf(type),
+          value + " is not a valid value of the JDBC type " + JDBCType.valueOf(type),
           e);
     }
   }

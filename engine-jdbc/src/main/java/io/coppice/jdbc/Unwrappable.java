@@ -8,7 +8,11 @@ abstract class Unwrappable implements Wrapper {
   @Override
   public <T> T unwrap(Class<T> type) throws SQLException {
     if (!type.isInstance(this)) {
-      throw Errors.usage(getClass().getSimpleName() + " wraps no " + type.getName());
+      throw Errors.usage(
+          getClass().getSimpleName()
+              + " cannot be unwrapped as "
+              + type.getName()
+              + "; check with isWrapperFor first");
     }
     return type.cast(this);
   }

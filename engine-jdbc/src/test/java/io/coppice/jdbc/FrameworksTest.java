@@ -170,7 +170,7 @@ class FrameworksTest {
           connection.setAutoCommit(false);
           assertThatThrownBy(connection::rollback)
               .as(change)
-              .hasMessageContaining("the changes since the last commit stay");
+              .hasMessageContaining("the changes since the last commit remain stored");
           connection.rollback();
         }
         assertThatThrownBy(

@@ -219,7 +219,7 @@ class HibernateTest {
             () ->
                 factory.inTransaction(
                     session -> session.find(Book.class, book.id, LockModeType.PESSIMISTIC_WRITE)))
-        .hasMessageContaining("locks no rows");
+        .hasMessageContaining("does not lock rows");
   }
 
   @Test

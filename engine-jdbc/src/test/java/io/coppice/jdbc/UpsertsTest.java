@@ -120,7 +120,7 @@ class UpsertsTest {
         #NOT MATCHED THEN INSERT (k) VALUES (t.v) | UNKNOWN_IDENTIFIER | t.v
         #NOT MATCHED THEN DELETE | SYNTAX_ERROR | INSERT or DO NOTHING
         MERGE INTO plain USING t USING (k) WHEN NOT MATCHED THEN INSERT (k) VALUES (k) | CANNOT_INSERT_NULL_IN_ORDINARY_COLUMN | column v
-        DELETE FROM held USING t WHERE held.k = t.k | NOT_IMPLEMENTED | plain MergeTree
+        DELETE FROM held USING t WHERE held.k = t.k | NOT_IMPLEMENTED | MergeTree family
         UPDATE t ON CLUSTER c SET v = 1 FROM plain | NOT_IMPLEMENTED | ON CLUSTER
         """
             .lines()
@@ -208,7 +208,7 @@ class UpsertsTest {
       run(other, "BEGIN");
       run(other, upsert);
       run(upsert);
-      assertFails(other, "COMMIT", ErrorCode.SERIALIZATION_ERROR, "stored a key");
+      assertFails(other, "COMMIT", ErrorCode.SERIALIZATION_ERROR, "stored a primary key");
     }
     assertThat(rows("SELECT v FROM t WHERE k = 3")).isEqualTo("1");
   }

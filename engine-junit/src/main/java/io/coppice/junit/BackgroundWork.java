@@ -29,7 +29,10 @@ final class BackgroundWork {
       Duration left = Duration.ofNanos(deadlineNanos - System.nanoTime());
       if (left.isNegative()) {
         throw EngineException.of(
-            ErrorCode.TIMEOUT_EXCEEDED, "the servers are still busy after %s", timeout);
+            ErrorCode.TIMEOUT_EXCEEDED,
+            "the test servers are still busy after %s; look for a stopped replica or a"
+                + " failing mutation",
+            timeout);
       }
       running.forEach(BackgroundWork::sendRows);
       running.forEach(

@@ -32,7 +32,8 @@ record Setup(
         shards,
         replicas,
         MAX_SERVERS);
-    Check.argument(clusterName.matches("[\\w.-]+"), "'%s' is no name of a cluster", clusterName);
+    Check.argument(
+        clusterName.matches("[\\w.-]+"), "'%s' is not a valid name for a cluster", clusterName);
     config = Map.copyOf(config);
     scripts = List.copyOf(scripts);
   }

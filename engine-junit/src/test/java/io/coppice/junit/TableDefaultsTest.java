@@ -38,7 +38,7 @@ class TableDefaultsTest {
   void aServerDoesNotStartWithAWrongDefault() {
     assertThatThrownBy(
             () -> CoppiceExtension.cluster(1, 1).withConfig("merge_tree/max_threads", 1).start())
-        .hasMessageContaining("no setting of a table");
+        .hasMessageContaining("not a table setting");
     assertThatThrownBy(
             () ->
                 CoppiceExtension.cluster(1, 1)

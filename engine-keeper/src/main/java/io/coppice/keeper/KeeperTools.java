@@ -130,7 +130,9 @@ public final class KeeperTools {
               .isEmpty()
           || !snapshots.list().isEmpty()) {
         throw EngineException.of(
-            ErrorCode.DIRECTORY_ALREADY_EXISTS, "cannot write into %s, which is not empty", target);
+            ErrorCode.DIRECTORY_ALREADY_EXISTS,
+            "cannot write into %s, which is not empty; name an empty directory",
+            target);
       }
       snapshots.prepare();
 
@@ -189,7 +191,7 @@ public final class KeeperTools {
           || Thread.currentThread().isInterrupted()) {
         throw EngineException.of(
             ErrorCode.TIMEOUT_EXCEEDED,
-            "member %d is not replaced yet: %s. The same command continues",
+            "member %d is not replaced yet: %s. Run the same command again to continue",
             oldMember,
             last);
       }

@@ -143,7 +143,7 @@ final class ColumnSchema {
   private static EngineException unsupported(String name, DataType type) {
     return EngineException.of(
         ErrorCode.UNKNOWN_TYPE,
-        "column %s has type %s, which has no form in Parquet; leave it out or convert it",
+        "column %s has type %s, which Parquet cannot store; leave it out or convert it",
         name,
         type.text());
   }

@@ -63,7 +63,9 @@ final class LocalTimes {
     if (!time.toLocalDateTime().equals(wall)) {
       throw EngineException.of(
           ErrorCode.VALUE_IS_OUT_OF_RANGE_OF_DATA_TYPE,
-          "column %s has the local time %s, which %s skips; with coppice_former_schema_inference = 1, or the zone UTC in its type, it is read as UTC",
+          "column %s has the local time %s, which does not exist in %s, because the clocks"
+              + " skip it; give the column's type the zone UTC, or set"
+              + " coppice_former_schema_inference = 1, to read it as UTC",
           column,
           wall,
           zone);

@@ -40,7 +40,8 @@ interface LostNulls {
   private static EngineException nullList(String column) {
     return EngineException.of(
         ErrorCode.CANNOT_INSERT_NULL_IN_ORDINARY_COLUMN,
-        "column %s has a list or map that is NULL; input_format_null_as_default = 1 reads it as empty",
+        "column %s has a list or map that is NULL, which its type cannot hold; set"
+            + " input_format_null_as_default = 1 to read it as empty",
         column);
   }
 
@@ -74,8 +75,8 @@ interface LostNulls {
             && settings.formerTypes().filter(met -> met.storesDefault(leaf.path())).isEmpty()) {
           throw EngineException.of(
               ErrorCode.CANNOT_INSERT_NULL_IN_ORDINARY_COLUMN,
-              "field %s is NULL, and is read in a type of earlier releases that holds no NULL; set"
-                  + " coppice_former_schema_inference = 0 to read NULL, or"
+              "field %s is NULL, but is read as the non-Nullable type that earlier releases"
+                  + " inferred; set coppice_former_schema_inference = 0 to read NULL, or"
                   + " input_format_null_as_default = 1 to read the default of the type",
               String.join(".", leaf.path()));
         }

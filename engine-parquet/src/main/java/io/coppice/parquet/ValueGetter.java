@@ -131,7 +131,7 @@ interface ValueGetter {
       if (ticks < 0 || ticks > day) {
         throw EngineException.of(
             ErrorCode.UNKNOWN_TYPE,
-            "column %s has a time outside of a day, which has no form in Parquet; convert it",
+            "column %s has a time outside of a day, which Parquet cannot store; convert it",
             v.getName());
       }
       to.write(ticks * factor, r, d);

@@ -225,7 +225,10 @@ public final class JavaFunction {
   public JavaFunction takingNulls() {
     if (fold.isPresent()) {
       throw EngineException.of(
-          ErrorCode.BAD_ARGUMENTS, "the aggregate function %s skips rows with NULL", name);
+          ErrorCode.BAD_ARGUMENTS,
+          "the Java aggregate function %s always skips rows with NULL, so it cannot be"
+              + " called on them",
+          name);
     }
     return new JavaFunction(name, body, fold, type, deterministic, true);
   }
@@ -265,8 +268,8 @@ public final class JavaFunction {
                 () ->
                     EngineException.of(
                         ErrorCode.UNKNOWN_TYPE,
-                        "the Java function %s returns %s, which stands for no one SQL type; name"
-                            + " that with returning()",
+                        "the Java function %s returns %s, which does not determine one SQL type; name"
+                            + " the type with returning()",
                         name,
                         returned.getTypeName()));
     Result out = new Result(name, returned, result.withoutLowCardinality());
@@ -298,7 +301,8 @@ public final class JavaFunction {
             && AggregateFunctions.known("any" + other.name().substring(name.length()))) {
           throw EngineException.of(
               ErrorCode.FUNCTION_ALREADY_EXISTS,
-              "function %s already exists, and would be a form of %s",
+              "function %s already exists, and its name would be read as %s with a combinator;"
+                  + " choose another name",
               other.name(),
               name);
         }

@@ -210,7 +210,9 @@ public final class NativeClient implements AutoCloseable {
   private void begin(ByteWriter packet) throws IOException {
     if (!idle) {
       throw new IOException(
-          "the last statement on the connection to " + endpoint + " has not ended");
+          "the last statement on the connection to "
+              + endpoint
+              + " has not ended; read or close its result first");
     }
     idle = false;
     connection.write(packet);

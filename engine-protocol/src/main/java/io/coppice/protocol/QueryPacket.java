@@ -159,7 +159,10 @@ public record QueryPacket(
       out.string("");
     } else if (!parameters.isEmpty()) {
       throw EngineException.of(
-          ErrorCode.NOT_IMPLEMENTED, "protocol revision %d has no query parameters", revision);
+          ErrorCode.NOT_IMPLEMENTED,
+          "protocol revision %d has no query parameters; upgrade the server, or write the"
+              + " values into the statement",
+          revision);
     }
     return out;
   }

@@ -82,7 +82,8 @@ public final class Revision {
     if (announced < oldest) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "protocol revision %s is not supported; the oldest is %d",
+          "protocol revision %s is not supported; the oldest is %d, so upgrade the client"
+              + " or server that announced it",
           Long.toUnsignedString(announced),
           oldest);
     }

@@ -39,7 +39,7 @@ public enum ServerPacket {
     if (number < 0 || number >= values().length) {
       throw EngineException.of(
           ErrorCode.UNKNOWN_PACKET_FROM_SERVER,
-          "the server sent the unknown packet %s; is this its native port?",
+          "the server sent the unknown packet %s; check that this is its native port",
           Long.toUnsignedString(number));
     }
     return values()[(int) number];

@@ -111,7 +111,8 @@ public record WireSettings(Map<String, String> values, Set<String> important, Se
           } else if (!BinarySettings.write(name, value, out) && important.contains(name)) {
             throw EngineException.of(
                 ErrorCode.UNKNOWN_SETTING,
-                "setting %s = %s cannot be sent to a server of protocol revision %d",
+                "setting %s = %s cannot be sent to a server of protocol revision %d; leave the"
+                    + " setting out, or upgrade that server",
                 name,
                 value,
                 revision);

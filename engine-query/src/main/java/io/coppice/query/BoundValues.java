@@ -312,6 +312,9 @@ final class BoundValues {
 
   private static EngineException unknown(Object value) {
     return EngineException.of(
-        ErrorCode.BAD_QUERY_PARAMETER, "no type holds a %s", value.getClass().getName());
+        ErrorCode.BAD_QUERY_PARAMETER,
+        "a Java value of class %s has no SQL type; convert it to a number, a string, a"
+            + " time or a list of these",
+        value.getClass().getName());
   }
 }

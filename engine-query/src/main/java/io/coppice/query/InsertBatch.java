@@ -110,7 +110,8 @@ public final class InsertBatch {
     if (0 < count && count < cells.size()) {
       throw new EngineException(
           ErrorCode.NOT_IMPLEMENTED,
-          "in VALUES with parameters, a column must be DEFAULT in all rows or in none");
+          "in VALUES with parameters, a column must be DEFAULT in all rows or in none; use"
+              + " a separate INSERT for the other rows");
     }
     return count > 0;
   }

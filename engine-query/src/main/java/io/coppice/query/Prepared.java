@@ -144,7 +144,9 @@ public final class Prepared {
       Optional<String> name = parameters().get(i).name().filter(values::containsKey);
       if (name.isEmpty()) {
         throw EngineException.of(
-            ErrorCode.UNKNOWN_QUERY_PARAMETER, "%s has no value by name", described(i));
+            ErrorCode.UNKNOWN_QUERY_PARAMETER,
+            "%s has no value in the map of named parameters; add it, or pass the values by position",
+            described(i));
       }
       ordered[i] = values.get(name.get());
     }
@@ -161,7 +163,8 @@ public final class Prepared {
     if (!insertsValues() || parameters().stream().anyMatch(Template.Parameter::identifier)) {
       throw new EngineException(
           ErrorCode.BAD_ARGUMENTS,
-          "only INSERT … VALUES with parameters for values, and none for names, has batches");
+          "only INSERT … VALUES can run as a batch, and its parameters must stand for"
+              + " values, not for names; execute other statements one at a time");
     }
     return batch(null);
   }
@@ -173,7 +176,9 @@ public final class Prepared {
             index -> {
               if (values == null) {
                 throw EngineException.of(
-                    ErrorCode.BAD_QUERY_PARAMETER, "%s must stand in VALUES", described(index));
+                    ErrorCode.BAD_QUERY_PARAMETER,
+                    "in a batch, %s must be inside VALUES; write other values into the statement's text",
+                    described(index));
               }
               return expression(values, index);
             });
@@ -195,14 +200,15 @@ public final class Prepared {
   void requireCount(Object[] values) {
     if (dialect != session.dialect()) {
       throw new EngineException(
-          ErrorCode.BAD_ARGUMENTS, "standard_sql has changed since the statement was prepared");
+          ErrorCode.BAD_ARGUMENTS,
+          "standard_sql has changed since the statement was prepared; prepare it again");
     }
     if (values.length != parameters().size()) {
       throw EngineException.of(
           values.length < parameters().size()
               ? ErrorCode.UNKNOWN_QUERY_PARAMETER
               : ErrorCode.BAD_QUERY_PARAMETER,
-          "the statement has %d parameters, and %d values were given",
+          "the statement has %d parameters, but %d values were given",
           parameters().size(),
           values.length);
     }
@@ -218,7 +224,8 @@ public final class Prepared {
     try {
       if (parameter.identifier() && !(value instanceof String name && !name.isEmpty())) {
         throw new EngineException(
-            ErrorCode.BAD_QUERY_PARAMETER, "an identifier must be a String that is not empty");
+            ErrorCode.BAD_QUERY_PARAMETER,
+            "the value of an Identifier parameter must be a non-empty String");
       }
       if (type.isPresent()) {
         return BoundValues.typed(value, type.get(), session.zone());

@@ -388,7 +388,8 @@ public final class Session {
         && data.read() >= 0) {
       throw new EngineException(
           ErrorCode.NOT_IMPLEMENTED,
-          "with standard_sql, the rows of VALUES cannot be both in the text and in a stream");
+          "with standard_sql, the rows of VALUES cannot be both in the text and in a"
+              + " stream; send them one way only");
     }
     InputStream all =
         item.data().isEmpty() || item.data().get().isEmpty()
@@ -704,15 +705,17 @@ public final class Session {
     }
     if (refusesChanges) {
       throw new EngineException(
-          ErrorCode.READONLY, "the session is read-only: it runs only queries");
+          ErrorCode.READONLY,
+          "the session is read-only, and runs only queries; use a session without that"
+              + " restriction to change data");
     }
     if (readOnly()
         || Settings.readOnly(StatementDeclarations.querySettings(statement))
         || client.filter(Caller::readOnly).isPresent()) {
       throw EngineException.of(
           ErrorCode.READONLY,
-          "only queries are allowed with the setting readonly, and by GET; send changes in a"
-              + " session without it, by POST");
+          "this statement changes data, but the setting readonly or an HTTP GET request"
+              + " allows only queries; send it by POST, in a session without readonly");
     }
   }
 

@@ -191,7 +191,8 @@ class JavaApiTest {
 
     assertThat(sql("SELECT sum(v) FROM wider")).isEqualTo("100");
     assertThatThrownBy(() -> sql("ALTER TABLE renamed ATTACH PART 'all_1_1_0'"))
-        .hasMessageContaining("has a column v that the table lacks, and lacks w");
+        .hasMessageContaining(
+            "has a column v that the table lacks, and lacks the table's column w");
     assertThatThrownBy(() -> sql("ALTER TABLE other_key ATTACH PART 'all_1_1_0'"))
         .hasMessageContaining("key column k has type Int32, expected String");
     assertThat(sql("SELECT table FROM system.detached_parts ORDER BY table"))

@@ -39,7 +39,9 @@ final class S3Range {
     } catch (SdkException e) {
       throw S3Object.status(e) == PRECONDITION_FAILED
           ? EngineException.of(
-              ErrorCode.S3_ERROR, "can't read %s: it was replaced during the read", object.url())
+              ErrorCode.S3_ERROR,
+              "can't read %s: it was replaced during the read; run the statement again",
+              object.url())
           : object.failed("read", e);
     } finally {
       range.end();

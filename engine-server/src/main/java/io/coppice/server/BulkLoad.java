@@ -134,7 +134,8 @@ public final class BulkLoad implements AutoCloseable {
 
     @Override
     public PartStream fetch(ReplicaAddress address, String path, PartName part, Duration timeout) {
-      throw EngineException.of(ErrorCode.NO_REPLICA_HAS_PART, "a loader fetches nothing");
+      throw EngineException.of(
+          ErrorCode.NO_REPLICA_HAS_PART, "a bulk loader only sends parts, and cannot fetch them");
     }
   }
 
@@ -148,7 +149,8 @@ public final class BulkLoad implements AutoCloseable {
     if (target.copies() < 1) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "a quorum of %d, expected 1 or more: the loader keeps nothing",
+          "the load has a quorum of %d, expected 1 or more, because the loader itself"
+              + " keeps no copy of the parts",
           target.copies());
     }
     engine =
@@ -237,7 +239,8 @@ public final class BulkLoad implements AutoCloseable {
     if (servers.size() < target.copies()) {
       throw EngineException.of(
           ErrorCode.TOO_FEW_LIVE_REPLICAS,
-          "%d replicas of %s must have each part, and %d are active; start more, or lower the quorum",
+          "%d replicas of %s must have each part, but only %d are active; start more, or"
+              + " lower the quorum",
           target.copies(),
           target.path(),
           servers.size());
@@ -247,7 +250,8 @@ public final class BulkLoad implements AutoCloseable {
       if (!spoken.equals(scheme)) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
-            "replica %s fetches parts by %s, and the loader would serve them by %s; configure its interserver port as the servers'",
+            "replica %s fetches parts by %s, but the loader would serve them by %s;"
+                + " configure the loader's interserver port like that of the servers",
             server.name(),
             spoken,
             scheme);
@@ -262,7 +266,9 @@ public final class BulkLoad implements AutoCloseable {
           && CatalogMark.feedsViews(Znodes.text(zookeeper.get(peer.paths().mark())))) {
         throw EngineException.of(
             ErrorCode.NOT_IMPLEMENTED,
-            "can't load into the table at %s: a materialized view on replica %s would not get the rows; INSERT them on a replica, detach the view, or load with %s = 1",
+            "can't load into the table at %s: a materialized view on replica %s would not"
+                + " get the rows; INSERT them on a replica, detach the view, or load with %s = 1,"
+                + " with which the view misses the rows",
             place.paths().root(),
             peer.name(),
             InsertKeys.MATERIALIZED_VIEWS_IGNORE_ERRORS);
@@ -392,7 +398,8 @@ public final class BulkLoad implements AutoCloseable {
         if (!zookeeper.children(loads + "/" + other).isEmpty()) {
           throw EngineException.of(
               ErrorCode.BAD_ARGUMENTS,
-              "an earlier load with the id '%s' has brought other parts, and nothing was loaded now; drop its partitions to repeat it, or choose another id to add these rows",
+              "nothing was loaded: an earlier load with the id '%s' has stored different"
+                  + " parts; drop its partitions to repeat it, or choose another id to add these rows",
               id.get());
         }
       }

@@ -93,7 +93,7 @@ final class EndpointSection {
     }
     for (String own : OF_PROVIDERS) {
       if (!used.contains(own) && !text.apply(own).isEmpty()) {
-        throw refusal(key + own, "needs a " + PROVIDER + " that uses it");
+        throw refusal(key + own, "is set, but is used only with a matching " + PROVIDER);
       }
     }
     return name.isEmpty() ? Optional.empty() : Optional.of(credentials);

@@ -138,7 +138,7 @@ public record ServerConfig(SortedMap<String, String> values) {
       // The library's message quotes the line, which may hold a password.
       throw EngineException.of(
           ErrorCode.INVALID_CONFIG_PARAMETER,
-          "%s is no YAML: %s%s",
+          "%s is not valid YAML: %s%s",
           file,
           e.getProblem(),
           e.getProblemMark()
@@ -147,7 +147,7 @@ public record ServerConfig(SortedMap<String, String> values) {
               .orElse(""));
     } catch (YamlEngineException e) {
       throw new EngineException(
-          ErrorCode.INVALID_CONFIG_PARAMETER, file + " is no YAML: " + e.getMessage(), e);
+          ErrorCode.INVALID_CONFIG_PARAMETER, file + " is not valid YAML: " + e.getMessage(), e);
     }
     substitute(values, environment);
     return new ServerConfig(values);

@@ -120,7 +120,7 @@ record ServerSettings(
               if (setting == null) {
                 throw EngineException.of(
                     ErrorCode.UNKNOWN_SETTING,
-                    "the configuration has merge_tree/%s, which is no setting of a table",
+                    "the configuration has merge_tree/%s, which is not a table setting; check its name",
                     name);
               }
               settings.put(

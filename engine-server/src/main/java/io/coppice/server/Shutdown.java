@@ -74,7 +74,9 @@ final class Shutdown {
       throw e.getCause() instanceof EngineException known
           ? known
           : new EngineException(
-              ErrorCode.LOGICAL_ERROR, "stopping has failed: " + e.getCause(), e.getCause());
+              ErrorCode.LOGICAL_ERROR,
+              "stopping the server has failed: " + e.getCause(),
+              e.getCause());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new EngineException(ErrorCode.ABORTED, "interrupted while the server was " + doing, e);

@@ -200,7 +200,8 @@ final class UsersSection {
     if (all.isEmpty()) {
       throw EngineException.of(
           ErrorCode.INVALID_CONFIG_PARAMETER,
-          "user %s has neither password nor password_sha256_hex; for none write password: ''",
+          "user %s has neither password nor password_sha256_hex; for no password, write"
+              + " password: ''",
           name);
     }
     return all;
@@ -226,7 +227,9 @@ final class UsersSection {
     }
     if (manages) {
       throw new EngineException(
-          ErrorCode.BAD_ARGUMENTS, "access_management gives all rights; leave it or grants out");
+          ErrorCode.BAD_ARGUMENTS,
+          "access_management already gives all rights, so it cannot be combined with"
+              + " grants; leave one of them out");
     }
     Rights rights = Rights.NONE;
     for (String one : grants) {

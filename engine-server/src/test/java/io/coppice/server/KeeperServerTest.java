@@ -191,7 +191,7 @@ class KeeperServerTest {
       Shard.eventually(
           () ->
               assertThat(ServerStatus.of(server.engine()).toString())
-                  .contains("ZooKeeper is older", "SYSTEM RESTORE REPLICA default.t"));
+                  .contains("ZooKeeper has an older state", "SYSTEM RESTORE REPLICA default.t"));
       assertThat(client.sql("SELECT count() FROM t")).isEqualTo("2\n");
       client.sql("SYSTEM RESTORE REPLICA t");
       client.sql("INSERT INTO t VALUES (3)");

@@ -170,7 +170,7 @@ class ReloadTest {
     String policy = "storage_configuration: {disks: {x: {path: %s}}, policies: {%s}}";
     Map.of(
             "tls: [",
-            "is no YAML",
+            "is not valid YAML",
             "colour: red",
             "colour",
             "http_port: eighty",
@@ -231,7 +231,8 @@ class ReloadTest {
     String watched = "config_reload_interval_ms: 20\n" + users;
     Node b = new Node("b").start(watched.formatted("one"));
     b.write("users: [");
-    eventually(() -> assertThat(b.sql("SELECT * FROM system.warnings")).contains("is no YAML"));
+    eventually(
+        () -> assertThat(b.sql("SELECT * FROM system.warnings")).contains("is not valid YAML"));
     b.write(watched.formatted("two"));
     eventually(() -> b.sql("SELECT 1", "user=me", "password=two"));
     refused(ErrorCode.AUTHENTICATION_FAILED, () -> b.sql("SELECT 1", "user=me", "password=one"));

@@ -30,7 +30,7 @@ class ReplicaFaultsTest {
   private static final String CREATE =
       "CREATE TABLE %s (k Int32, p Int8, v Int32) ENGINE = ReplicatedMergeTree('/%1$s',"
           + " '{replica}') PARTITION BY p ORDER BY k";
-  private static final Pattern UNDELETED = Pattern.compile("detached/(\\S+) is attached, but");
+  private static final Pattern UNDELETED = Pattern.compile("detached/(\\S+) was attached, but");
 
   /** Two replicas, of which the first has a disk that fails on demand. */
   private static final class Shard implements AutoCloseable {

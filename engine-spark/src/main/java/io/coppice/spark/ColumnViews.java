@@ -268,7 +268,7 @@ final class ColumnViews {
           if (names[number & mask] == null) {
             throw EngineException.of(
                 ErrorCode.UNKNOWN_ELEMENT_OF_ENUM,
-                "column %s has the number %d, which its enum lacks",
+                "column %s has the number %d, which is not a value of its Enum type",
                 vector.getName(),
                 number);
           }

@@ -134,7 +134,8 @@ public final class CoppiceCatalog implements TableCatalog, SupportsNamespaces {
   private EngineException unchangeable() {
     return EngineException.of(
         ErrorCode.NOT_IMPLEMENTED,
-        "catalog %s does not create, alter or drop; use Coppice's SQL, or a write's option create",
+        "the Spark catalog %s cannot create, alter or drop tables; use Coppice's SQL, or"
+            + " the option create of a write",
         name);
   }
 

@@ -55,7 +55,8 @@ record DirectoryDestination(Options options, Overwrite overwrite) implements Des
     if (create.isPresent() && !Engine.tableName(create.get().name().text()).equals(name)) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "the option create is about %s, and the option table names %s",
+          "the option create defines table %s, but the option table names %s; use the same"
+              + " name in both",
           create.get().name().text(),
           name.text());
     }

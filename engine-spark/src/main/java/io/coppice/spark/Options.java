@@ -124,7 +124,10 @@ record Options(Map<String, String> values) {
     for (String name : names) {
       if (text(name).isPresent()) {
         throw EngineException.of(
-            ErrorCode.BAD_ARGUMENTS, "the option %s does not apply to %s", name, where);
+            ErrorCode.BAD_ARGUMENTS,
+            "the option %s does not apply to %s; leave it out",
+            name,
+            where);
       }
     }
   }

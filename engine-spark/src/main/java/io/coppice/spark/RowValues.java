@@ -97,7 +97,8 @@ final class RowValues {
       fields.add(ArrowMapping.field(column.name(), column.type()));
     }
     if (fields.isEmpty()) {
-      throw EngineException.of(ErrorCode.EMPTY_LIST_OF_COLUMNS_PASSED, "the rows have no column");
+      throw EngineException.of(
+          ErrorCode.EMPTY_LIST_OF_COLUMNS_PASSED, "the rows to write have no columns");
     }
   }
 
@@ -121,7 +122,10 @@ final class RowValues {
     if (column.defaultKind() == DefaultKind.MATERIALIZED
         || column.defaultKind() == DefaultKind.ALIAS) {
       throw EngineException.of(
-          ErrorCode.ILLEGAL_COLUMN, "column %s is %s; leave it out", name, column.defaultKind());
+          ErrorCode.ILLEGAL_COLUMN,
+          "column %s is %s, so it is computed and cannot be written; leave it out",
+          name,
+          column.defaultKind());
     }
     return column;
   }

@@ -92,7 +92,8 @@ final class SplitReader implements PartitionReader<ColumnarBatch> {
 
     @Override
     public PartitionReader<InternalRow> createReader(InputPartition partition) {
-      throw new UnsupportedOperationException("Coppice's scans are columnar");
+      throw new UnsupportedOperationException(
+          "Coppice's scans return only columnar batches, not single rows");
     }
   }
 

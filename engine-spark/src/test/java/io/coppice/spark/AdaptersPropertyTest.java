@@ -54,7 +54,7 @@ class AdaptersPropertyTest {
   private static final String UNPUSHED = " OR MOD(id, 1000) = 999";
 
   /** How Calcite fails where it cannot keep the digits behind the milliseconds. */
-  private static final String FINER = "is finer than the milliseconds";
+  private static final String FINER = "has digits below a millisecond";
 
   @TempDir Path directory;
   private final List<String> wrong = new ArrayList<>();

@@ -137,7 +137,7 @@ class SparkLoadPeerTest {
     loader(rows, "again").option("loadId", "monday").save();
     assertThatThrownBy(
             () -> loader(rows.where("id > 5"), "again").option("loadId", "monday").save())
-        .hasStackTraceContaining("has brought other parts");
+        .hasStackTraceContaining("has stored different parts");
     assertThatThrownBy(() -> loader(rows, "again").mode("overwrite").save())
         .hasMessageContaining("can't be overwritten");
     assertThat(server.text("SELECT count(), uniqExact(id) FROM again")).isEqualTo("100\t100");

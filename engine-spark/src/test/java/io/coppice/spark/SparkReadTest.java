@@ -124,7 +124,7 @@ class SparkReadTest {
     assertThatThrownBy(() -> spark.sql("SELECT * FROM live.default.none"))
         .hasMessageContaining("TABLE_OR_VIEW_NOT_FOUND");
     assertThatThrownBy(() -> spark.sql("DROP TABLE live.default.t"))
-        .hasMessageContaining("does not create");
+        .hasMessageContaining("cannot create");
     assertThatThrownBy(() -> spark.sql("INSERT INTO old.default.t VALUES (1, 1, '')"))
         .hasMessageContaining("backup does not apply to a write");
   }

@@ -36,7 +36,7 @@ class SparkRulesTest {
           "(2, 'b', 1), (2, 'c', 1)", DUPLICATE,
           "(2, 'b', 1), (3, 'long', 1)", "length_of_name",
           "(2, 'b', 1), (3, 'c', -1)", "constraint",
-          "(2, 'b', 1), (3, 'c', NULL)", "holds no NULL");
+          "(2, 'b', 1), (3, 'c', NULL)", "cannot hold NULL");
 
   @TempDir Path directory;
   private Path data;

@@ -130,7 +130,7 @@ class SparkWriteTest {
         Map.of(
             "id - 1 AS id", "outside the range of UInt32",
             "id + 0.5 AS id", "more precise",
-            "nullif(id, 3) AS id", "holds no NULL",
+            "nullif(id, 3) AS id", "cannot hold NULL",
             "id + 999999 AS id", "small",
             "id AS other", "has no column other",
             "array(id) AS id", "can't be stored as UInt32");

@@ -158,7 +158,10 @@ public final class Appender implements AutoCloseable {
   /** The fields of these columns, or of all that an INSERT without a list takes. */
   static Schema schemaOf(Storage table, List<String> columns) {
     if (Set.copyOf(columns).size() < columns.size()) {
-      throw EngineException.of(ErrorCode.DUPLICATE_COLUMN, "a column is twice in %s", columns);
+      throw EngineException.of(
+          ErrorCode.DUPLICATE_COLUMN,
+          "the appender's columns %s name a column twice; list each column once",
+          columns);
     }
     Stream<ColumnDefinition> chosen =
         columns.isEmpty()
@@ -183,7 +186,8 @@ public final class Appender implements AutoCloseable {
         || column.defaultKind() == DefaultKind.ALIAS) {
       throw EngineException.of(
           ErrorCode.ILLEGAL_COLUMN,
-          "column %s is %s: it is computed and cannot be inserted",
+          "column %s is %s: it is computed and cannot be inserted; leave it out of the"
+              + " appender's columns",
           name,
           column.defaultKind());
     }
@@ -223,8 +227,8 @@ public final class Appender implements AutoCloseable {
     if (columns.length != names.size()) {
       throw EngineException.of(
           ErrorCode.INCORRECT_NUMBER_OF_COLUMNS,
-          "the record %s has %d components for the columns %s; open the appender with its class to"
-              + " leave columns to their defaults",
+          "the record %s has %d components, but the appender has the columns %s; open the"
+              + " appender with the record's class, so that the other columns get their defaults",
           record.getSimpleName(),
           columns.length,
           names);

@@ -199,7 +199,7 @@ public final class AsyncInserts {
         entry.close();
         throw EngineException.of(
             ErrorCode.ABORTED,
-            "rows for table %s are refused: the engine is closed",
+            "rows for table %s are refused: the engine is closed; open it again to insert them",
             table.name().text());
       }
       queued =
@@ -540,8 +540,9 @@ public final class AsyncInserts {
       if (!awaitDone(result, most)) {
         throw EngineException.of(
             ErrorCode.TIMEOUT_EXCEEDED,
-            "an asynchronous insert is not written after %d ms, as wait_for_async_insert_timeout"
-                + " says; its rows may be there later",
+            "an asynchronous insert was not written within wait_for_async_insert_timeout ="
+                + " %d ms; its rows may still be stored later, so check the table or retry with"
+                + " the same insert_deduplication_token",
             most.toMillis());
       }
     } catch (InterruptedException e) {

@@ -197,7 +197,9 @@ public final class Distribution {
   public void claimSpool(UUID table) {
     if (!spools.add(table)) {
       throw new EngineException(
-          ErrorCode.ABORTED, "the table is still being detached; try again when that has ended");
+          ErrorCode.ABORTED,
+          "the Distributed table cannot be attached, because its earlier DETACH has not"
+              + " finished; try again in a moment");
     }
   }
 

@@ -212,8 +212,8 @@ public final class Engine implements AutoCloseable {
                 () ->
                     EngineException.of(
                         ErrorCode.BAD_ARGUMENTS,
-                        "a shared table is read through a disk of type s3 or cache, which disk %s"
-                            + " is not",
+                        "a shared table needs a disk of type s3 or cache, and disk %s has another type;"
+                            + " name the S3 disk that holds the table",
                         disk));
     return SharedRead.open(place.ensemble().session(), place.paths(), name, objects.store());
   }

@@ -122,7 +122,9 @@ public final class EngineObjects {
     List<String> parameters = create.definition().parameters();
     if (Set.copyOf(parameters).size() < parameters.size()) {
       throw EngineException.of(
-          ErrorCode.BAD_ARGUMENTS, "function %s has two parameters of one name", name);
+          ErrorCode.BAD_ARGUMENTS,
+          "function %s has two parameters with the same name; rename one of them",
+          name);
     }
     change(
         "create function " + name,
@@ -130,7 +132,9 @@ public final class EngineObjects {
           boolean there = functions.containsKey(name);
           if (isBuiltIn(name) || (there && !create.orReplace() && !create.ifNotExists())) {
             throw EngineException.of(
-                ErrorCode.FUNCTION_ALREADY_EXISTS, "function %s already exists", name);
+                ErrorCode.FUNCTION_ALREADY_EXISTS,
+                "function %s already exists; use CREATE OR REPLACE FUNCTION to change it",
+                name);
           }
           if (!there || create.orReplace()) {
             Expression body = create.definition().body();
@@ -161,7 +165,9 @@ public final class EngineObjects {
             functions.remove(name);
           } else if (isBuiltIn(name)) {
             throw EngineException.of(
-                ErrorCode.CANNOT_DROP_FUNCTION, "function %s is built in", name);
+                ErrorCode.CANNOT_DROP_FUNCTION,
+                "function %s is built in, so it cannot be created or replaced; choose another name",
+                name);
           } else if (!drop.ifExists()) {
             throw EngineException.of(
                 ErrorCode.UNKNOWN_FUNCTION, "function %s does not exist", name);
@@ -172,7 +178,9 @@ public final class EngineObjects {
   private void change(String what, IoAction change) {
     if (resources.config().readOnly()) {
       throw EngineException.of(
-          ErrorCode.READONLY, "can't %s: the engine was opened read-only", what);
+          ErrorCode.READONLY,
+          "can't %s: the engine was opened read-only; open it for writing",
+          what);
     }
     tables.lock().change(what, change);
   }

@@ -104,7 +104,8 @@ public final class LoggedStatements {
                 one -> one.replicated() && table.database().equals(Optional.of(one.name())))) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "table %s would be created or replaced on only this replica of its Replicated database",
+          "table %s would be created or replaced on only this replica of its Replicated"
+              + " database; run the statement again through a Session, so that it reaches all replicas",
           table.text());
     }
   }
@@ -113,7 +114,12 @@ public final class LoggedStatements {
     try {
       return UUID.fromString(text);
     } catch (IllegalArgumentException e) {
-      throw new EngineException(ErrorCode.CANNOT_PARSE_UUID, "'" + text + "' is no UUID", e);
+      throw new EngineException(
+          ErrorCode.CANNOT_PARSE_UUID,
+          "'"
+              + text
+              + "' is not a valid UUID; expected one like 61f0c404-5cb3-11e7-907b-a6006ad3dba0",
+          e);
     }
   }
 
@@ -223,7 +229,7 @@ public final class LoggedStatements {
             status
                 .map(known -> ErrorCode.ofNumber(known.code()))
                 .orElse(ErrorCode.TIMEOUT_EXCEEDED),
-            "%s of database %s is committed, but on replica %s: %s",
+            "%s of database %s is committed, but it did not succeed on replica %s: %s",
             one.statement().entry(),
             database,
             result.host(),
@@ -272,7 +278,8 @@ public final class LoggedStatements {
         && like.withRows()) {
       throw refused(
           ErrorCode.SUPPORT_IS_DISABLED,
-          "CLONE AS is not supported; use AS, then ATTACH PARTITION ALL FROM once a shard");
+          "CLONE AS is not supported; create the table with AS, and then run ATTACH"
+              + " PARTITION ALL FROM on one replica of each shard");
     }
     Statement statement = DdlStatements.qualified(given, current);
     if (!subjects(statement).stream().allMatch(Tables.in(database))) {
@@ -394,21 +401,27 @@ public final class LoggedStatements {
     if (statement instanceof UndropTable) {
       throw refused(
           ErrorCode.SUPPORT_IS_DISABLED,
-          "UNDROP is not supported, and a dropped table is deleted at once");
+          "UNDROP is not supported, because a dropped table is deleted at once; restore"
+              + " the table from a backup");
     }
     if (statement instanceof Rename rename && rename.pairs().size() > 1) {
       throw refused(
-          ErrorCode.NOT_IMPLEMENTED, "RENAME takes one table; to swap two, use EXCHANGE TABLES");
+          ErrorCode.NOT_IMPLEMENTED,
+          "RENAME can rename only one table at a time; use one statement for each table,"
+              + " or EXCHANGE TABLES to swap two");
     }
     if (statement instanceof AttachTable attach && attach.from().isPresent()) {
-      throw refused(ErrorCode.NOT_IMPLEMENTED, "ATTACH TABLE FROM is not supported");
+      throw refused(
+          ErrorCode.NOT_IMPLEMENTED,
+          "ATTACH TABLE FROM is not supported; create the table, and attach the parts with"
+              + " ALTER TABLE … ATTACH PARTITION");
     }
     if (statement instanceof Detach detach && !detach.permanently()) {
       if (!ClusterKeys.DATABASE_REPLICATED_ALWAYS_DETACH_PERMANENTLY.in(settings)) {
         throw refused(
             ErrorCode.INCORRECT_QUERY,
-            "DETACH needs PERMANENTLY, or database_replicated_always_detach_permanently = 1; SYSTEM"
-                + " RESTART REPLICA restarts a table");
+            "DETACH needs PERMANENTLY, or database_replicated_always_detach_permanently = 1;"
+                + " to only restart a table, use SYSTEM RESTART REPLICA");
       }
       return List.of(
           new Detach(false, detach.name(), detach.ifExists(), true, detach.sync(), detach.kind()));
@@ -422,7 +435,8 @@ public final class LoggedStatements {
     if (given.attach()) {
       throw refused(
           ErrorCode.NOT_IMPLEMENTED,
-          "ATTACH with a definition is not supported, because only this replica has the files");
+          "ATTACH with a definition is not supported, because only this replica has the"
+              + " files; use CREATE TABLE, and then attach or insert the rows");
     }
     if (given.view().flatMap(CreateTable.Source.View::refresh).isPresent()) {
       throw refused(
@@ -457,7 +471,9 @@ public final class LoggedStatements {
         && engineName.matches("(?!Replicated).*MergeTree|\\w*Log|Set|Join")) {
       throw refused(
           ErrorCode.UNKNOWN_STORAGE,
-          "database_replicated_allow_only_replicated_engine = 1 forbids the engine " + engineName);
+          "database_replicated_allow_only_replicated_engine = 1 forbids the engine "
+              + engineName
+              + "; use a Replicated engine such as ReplicatedMergeTree");
     }
     long explicit = ClusterKeys.DATABASE_REPLICATED_ALLOW_EXPLICIT_UUID.in(settings);
     if (explicit == 0
@@ -465,8 +481,8 @@ public final class LoggedStatements {
             || create.view().flatMap(CreateTable.Source.View::innerUuid).isPresent())) {
       throw refused(
           ErrorCode.BAD_ARGUMENTS,
-          "a table takes no UUID; leave it out, or set database_replicated_allow_explicit_uuid ="
-              + " 1");
+          "CREATE TABLE must not give a UUID; leave it out, or set"
+              + " database_replicated_allow_explicit_uuid = 1");
     }
     UUID uuid =
         create
@@ -510,7 +526,8 @@ public final class LoggedStatements {
     if (allowed == 0) {
       throw refused(
           ErrorCode.BAD_ARGUMENTS,
-          "a replicated table takes no path and replica name; leave them out, or set"
+          "the engine of a replicated table must not give a ZooKeeper path and a replica"
+              + " name, because the database chooses them; leave them out, or set"
               + " database_replicated_allow_replicated_engine_arguments = 1");
     }
     Pattern ofServer = Pattern.compile("\\{(?!(?:uuid|database|table)})");

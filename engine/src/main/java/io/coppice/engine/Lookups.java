@@ -121,7 +121,8 @@ public final class Lookups {
                 join
                     ? EngineException.of(
                         ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
-                        "table %s does not have engine Join(ANY, …)",
+                        "table %s does not have engine Join(ANY, …), which joinGet needs; name such a"
+                            + " table, or use a JOIN",
                         name.text())
                     : EngineException.of(
                         ErrorCode.BAD_ARGUMENTS, "dictionary %s does not exist", name.text()));
@@ -365,7 +366,10 @@ public final class Lookups {
     Map.Entry<Thread, Storage> running = Map.entry(Thread.currentThread(), table);
     if (!within.add(running)) {
       throw EngineException.of(
-          ErrorCode.INFINITE_LOOP, "dictionary %s reads itself", table.name().text());
+          ErrorCode.INFINITE_LOOP,
+          "dictionary %s cannot be loaded, because its source reads the dictionary itself;"
+              + " change its source",
+          table.name().text());
     }
     long start = millis();
     Reserved memory = new Reserved(resources.allocator(), "the rows of " + table.name().text());

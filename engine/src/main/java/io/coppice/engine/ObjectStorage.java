@@ -57,7 +57,11 @@ public final class ObjectStorage {
         .disk(disk)
         .objects()
         .orElseThrow(
-            () -> EngineException.of(ErrorCode.BAD_ARGUMENTS, "disk %s is not an S3 disk", disk));
+            () ->
+                EngineException.of(
+                    ErrorCode.BAD_ARGUMENTS,
+                    "disk %s is not an S3 disk; system.disks shows the type of each disk",
+                    disk));
   }
 
   /**
@@ -210,7 +214,8 @@ public final class ObjectStorage {
     if (config.readOnly()) {
       throw EngineException.of(
           ErrorCode.READONLY,
-          "can't remove the orphaned objects of disk %s: the engine is read-only",
+          "can't remove the orphaned objects of disk %s: the engine is read-only; open it"
+              + " for writing",
           disk);
     }
     if (foreignToo) {
@@ -236,7 +241,9 @@ public final class ObjectStorage {
     if (own.isCopy()) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "can't remove foreign objects of disk %s: its directory may be a copy. If no server will use the original again, delete %s and restart",
+          "can't remove foreign objects of disk %s: the disk's local directory may be a"
+              + " copy, and the server with the original may still need those objects. If no"
+              + " server will use the original again, delete %s and restart",
           disk.name(),
           own.describe(CopiedMetadata.FILE));
     }
@@ -247,7 +254,8 @@ public final class ObjectStorage {
           && other.store().address().equals(own.store().address())) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
-            "can't remove foreign objects of disk %s: disk %s has the same prefix",
+            "can't remove foreign objects of disk %s: disk %s has the same prefix, so the"
+                + " objects may belong to it; give each disk its own prefix",
             disk.name(),
             name);
       }

@@ -52,7 +52,8 @@ public record OptimizeOptions(
     if (statement.cleanup() && table.kind() != MergingKind.REPLACING) {
       throw EngineException.of(
           ErrorCode.CANNOT_ASSIGN_OPTIMIZE,
-          "can't optimize %s with CLEANUP: only ReplacingMergeTree marks rows as deleted",
+          "can't optimize %s with CLEANUP: only ReplacingMergeTree marks rows as deleted;"
+              + " leave CLEANUP out",
           statement.table().text());
     }
     return new OptimizeOptions(
@@ -84,7 +85,7 @@ public record OptimizeOptions(
         if (!all.contains(name)) {
           throw EngineException.of(
               ErrorCode.NO_SUCH_COLUMN_IN_TABLE,
-              "DEDUPLICATE BY: table %s has no column %s that parts hold; it has %s",
+              "DEDUPLICATE BY: table %s has no column %s that is stored; it has %s",
               statement.table().text(),
               name,
               all);
@@ -98,8 +99,8 @@ public record OptimizeOptions(
       if (!compared.contains(key)) {
         throw EngineException.of(
             ErrorCode.THERE_IS_NO_COLUMN,
-            "DEDUPLICATE BY %s: column %s of the sorting or partition key must be among them, as"
-                + " only rows with equal keys are compared",
+            "DEDUPLICATE BY %s must also list column %s: it is in the sorting or partition"
+                + " key, and only rows with equal keys are compared",
             compared,
             key);
       }
@@ -120,7 +121,9 @@ public record OptimizeOptions(
               .toList();
       if (matching.isEmpty()) {
         throw EngineException.of(
-            ErrorCode.EMPTY_LIST_OF_COLUMNS_QUERIED, "DEDUPLICATE BY names none of %s", all);
+            ErrorCode.EMPTY_LIST_OF_COLUMNS_QUERIED,
+            "DEDUPLICATE BY selects no column; list at least one of %s",
+            all);
       }
       return matching;
     }
@@ -128,7 +131,9 @@ public record OptimizeOptions(
       return List.of(column.name());
     }
     throw EngineException.of(
-        ErrorCode.BAD_ARGUMENTS, "DEDUPLICATE BY %s: expected columns", item.text());
+        ErrorCode.BAD_ARGUMENTS,
+        "DEDUPLICATE BY %s: expected columns, *, or COLUMNS('pattern')",
+        item.text());
   }
 
   /** One merge of whatever suits best. */

@@ -28,7 +28,8 @@ public record PartRecipe(
     if (version != VERSION) {
       throw EngineException.of(
           ErrorCode.UNKNOWN_FORMAT_VERSION,
-          "a recipe for parts has version %d, expected %d; use one release of Coppice in all processes",
+          "the recipe of a part import has format version %d, expected %d; use the same"
+              + " release of Coppice in all processes",
           version,
           VERSION);
     }

@@ -70,7 +70,8 @@ public final class Reconfiguration {
   public void replaceStorage(StorageConfig storage) {
     if (resources.config().readOnly()) {
       throw new EngineException(
-          ErrorCode.READONLY, "can't change the storage: the engine was opened read-only");
+          ErrorCode.READONLY,
+          "can't change the storage: the engine was opened read-only; open it for writing");
     }
     Map<TableDisks, CreateTable> disks = new LinkedHashMap<>();
     registry

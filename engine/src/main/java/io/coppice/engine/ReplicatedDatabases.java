@@ -112,7 +112,9 @@ public final class ReplicatedDatabases {
             () ->
                 engine.databases().contains(name)
                     ? EngineException.of(
-                        ErrorCode.BAD_ARGUMENTS, "database %s is not of engine Replicated", name)
+                        ErrorCode.BAD_ARGUMENTS,
+                        "database %s does not have the engine Replicated, which this statement needs",
+                        name)
                     : Catalog.unknownDatabase(name, List.of()));
   }
 
@@ -145,7 +147,8 @@ public final class ReplicatedDatabases {
       requireQueue(name);
       throw EngineException.of(
           ErrorCode.DATABASE_REPLICATION_FAILED,
-          "the replica of database %s is not running; unless it is being dropped, DETACH and ATTACH the database",
+          "this server's replica of database %s is not running; unless the database is"
+              + " being dropped, run DETACH DATABASE and ATTACH DATABASE to start it",
           name);
     }
     return one.replica();
@@ -341,7 +344,9 @@ public final class ReplicatedDatabases {
     if (create.uuid().isEmpty() && arguments.get(0).text().contains("{uuid}")) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "the ZooKeeper path of database %s has the macro {uuid}, so with a new UUID it would be no replica of any other; add ON CLUSTER, give the UUID of its replicas, or give a path without {uuid}",
+          "the ZooKeeper path of database %s has the macro {uuid}, and this database would"
+              + " get a new UUID, so it would not replicate with any other server; add ON"
+              + " CLUSTER, give the UUID of its replicas, or give a path without {uuid}",
           create.database());
     }
     return new DatabaseEntry(
@@ -378,7 +383,8 @@ public final class ReplicatedDatabases {
           && other.identity().ensemble().equals(identity.ensemble())) {
         throw EngineException.of(
             ErrorCode.REPLICA_ALREADY_EXISTS,
-            "database %s is this server's replica of %s; a second one would have tables with the same UUIDs",
+            "database %s is already this server's replica of %s, and a second replica would"
+                + " have tables with the same UUIDs; use that database, or choose another ZooKeeper path",
             other.identity().name(),
             identity.nodes().root());
       }
@@ -418,7 +424,10 @@ public final class ReplicatedDatabases {
     try {
       replica(name).sync(FIRST_SYNC_LIMIT, false);
     } catch (EngineException e) {
-      throw e.within("database " + name + " exists, and keeps trying to create its tables");
+      throw e.within(
+          "database "
+              + name
+              + " was created, but not yet all of its tables; it keeps trying in the background");
     }
   }
 
@@ -435,7 +444,9 @@ public final class ReplicatedDatabases {
       if (identity.nodes().hasTables(identity.ensemble().session())) {
         throw EngineException.of(
             ErrorCode.CANNOT_RESTORE_DATABASE,
-            "database %s would join the replicas at %s, which have tables. Join them with CREATE DATABASE; or restore AS another name; or, if they are gone, use SYSTEM DROP DATABASE REPLICA",
+            "database %s would join the replicas at %s, which already have tables. To join"
+                + " them, use CREATE DATABASE. To get the backup's data, restore AS another name."
+                + " If those replicas are gone for good, first use SYSTEM DROP DATABASE REPLICA",
             database.name(),
             identity.nodes().root());
       }
@@ -625,7 +636,7 @@ public final class ReplicatedDatabases {
           && isOwn(session, own.identity())) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
-            "%s: that is the database %s here; use DROP DATABASE",
+            "%s: that replica is this server's own database %s; use DROP DATABASE to remove it",
             drop.text(),
             own.identity().name());
       }

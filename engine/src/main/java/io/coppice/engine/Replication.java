@@ -166,7 +166,7 @@ public final class Replication {
     if (!ensembles.containsKey(name)) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "path '%s' names the ZooKeeper %s; there are %s",
+          "path '%s' names the ZooKeeper %s, which is not configured; there are %s",
           text,
           name,
           ensembles.keySet());
@@ -233,7 +233,8 @@ public final class Replication {
             .allMatch(name -> nodeName(name) && !name.contains("|"))) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "database %s: engine Replicated takes three strings, a path in ZooKeeper, a shard and a replica, and the last two have no / or |; found %s",
+          "database %s: engine Replicated takes three strings, a path in ZooKeeper, a"
+              + " shard and a replica, and the last two must not contain / or |; found %s",
           database.name(),
           database.engine().text());
     }
@@ -419,7 +420,8 @@ public final class Replication {
     if (TableDefinition.ofStored(table.create(), profile).oldSyntax()) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "table %s: keys among the engine's arguments are not replicated; use PARTITION BY and ORDER BY",
+          "table %s: the old syntax with keys among the engine's arguments is not"
+              + " supported for replicated tables; use PARTITION BY and ORDER BY",
           table.name().text());
     }
     Coordinator session = place.ensemble().session();

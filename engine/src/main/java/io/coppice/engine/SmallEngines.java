@@ -104,7 +104,8 @@ public final class SmallEngines {
     if (create.engineName().equals("Join") ? arguments.size() < 3 : !arguments.isEmpty()) {
       throw EngineException.of(
           ErrorCode.NUMBER_OF_ARGUMENTS_DOESNT_MATCH,
-          "table %s: Join takes (strictness, kind, keys), and Log and Set take nothing",
+          "table %s: wrong arguments for the engine; Join takes (strictness, kind, keys),"
+              + " and Log and Set take none",
           create.table());
     }
     if (!arguments.isEmpty()) {
@@ -228,7 +229,7 @@ public final class SmallEngines {
                                 () ->
                                     EngineException.of(
                                         ErrorCode.BAD_ARGUMENTS,
-                                        "the key %s of a Join table is no column",
+                                        "the key %s of a Join table is not one of its columns; name a column of the table",
                                         name))
                             .type(),
                         Optional.empty()))

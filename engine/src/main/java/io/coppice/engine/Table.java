@@ -152,7 +152,10 @@ public final class Table {
 
   /** As {@link #appender(Class)}, with settings that name no columns. */
   public Appender appender(Class<? extends Record> record, AppenderSettings settings) {
-    Check.argument(settings.columns().isEmpty(), "both the record and the settings name columns");
+    Check.argument(
+        settings.columns().isEmpty(),
+        "both the record class and the appender's settings name the columns; give them"
+            + " in one place");
     List<String> names = storage.columns().stream().map(ColumnDefinition::name).toList();
     int[] columns = RecordShape.of(record).positionsIn(names);
     return appender(

@@ -669,7 +669,9 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
       if (guarded) {
         throw new EngineException(
             ErrorCode.UNKNOWN_STATUS_OF_INSERT,
-            "an insert with the same token has run meanwhile, and the query has no fixed order; check the rows of the table and its views");
+            "another insert with the same deduplication token ran at the same time, and the"
+                + " query has no fixed row order, so rows may be missing or doubled; check the"
+                + " rows of the table and its views");
       }
       requireNoConflict(ids, result.rows() > 0);
       if (joined
@@ -715,7 +717,12 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
           && commit.hasForgottenSome(places.stream().map(written::get).toList(), own)) {
         throw new EngineException(
             ErrorCode.DUPLICATE_DATA_PART,
-            "the table knows only some partitions of the block, because others were dropped or an earlier attempt had other partitions, and a materialized view that needs whole blocks would count them again. Insert only the missing rows, skip this check in a synchronous insert with deduplicate_insert_select = 'enable_even_for_bad_queries', or store all rows again with deduplicate_insert = 'disable'");
+            "the table recognizes only some partitions of this block as duplicates, because"
+                + " others were dropped or an earlier attempt had other partitions. A materialized"
+                + " view that needs whole blocks would count them again. Insert only the missing"
+                + " rows. Or skip this check in a synchronous insert with"
+                + " deduplicate_insert_select = 'enable_even_for_bad_queries', or store all rows"
+                + " again with deduplicate_insert = 'disable'; both can double rows");
       }
     }
     return ids;
@@ -794,7 +801,8 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
     if (earlier.conflicts() || !leftOut.containsAll(earlier.ofOthers())) {
       throw EngineException.of(
           ErrorCode.DUPLICATE_DATA_PART,
-          "the table has some of the rows from a different insert, and a materialized view that needs whole blocks would count them again; %s",
+          "the table already got some of these rows from a different insert, and a"
+              + " materialized view that needs whole blocks would count them again; %s",
           stored
               ? "the table has stored the other rows, but its views lack them"
               : "nothing was stored. Repeat that insert unchanged and send new rows separately, or set deduplicate_insert = 'disable' to store all rows again");

@@ -54,7 +54,8 @@ public final class TableProtection {
     if (readOnly(table)) {
       throw EngineException.of(
           ErrorCode.TABLE_IS_PERMANENTLY_READ_ONLY,
-          "can't %s %s: it has %s = 1; ALTER TABLE … RESET SETTING %s allows changes again",
+          "can't %s %s: it has %s = 1; ALTER TABLE … RESET SETTING %s makes the table"
+              + " writable again",
           what,
           table.name().text(),
           TableKeys.TABLE_READONLY,
@@ -101,7 +102,8 @@ public final class TableProtection {
       if (!table.definition().settings().adaptive() && name.given(settings).orElse(0L) > 0) {
         throw EngineException.of(
             ErrorCode.NOT_IMPLEMENTED,
-            "setting %s: table %s can have no Compact parts, since its index_granularity_bytes is 0",
+            "setting %s would have no effect: table %s has index_granularity_bytes = 0, so"
+                + " it cannot have Compact parts; leave the setting out",
             name,
             table.name().text());
       }
@@ -118,7 +120,8 @@ public final class TableProtection {
     if (replicated && TableKeys.TABLE_READONLY.in(settings)) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "setting %s is not supported for replicated tables, which other replicas change",
+          "setting %s is not supported for replicated tables, because other replicas could"
+              + " still change the table; revoke the users' rights to write instead",
           TableKeys.TABLE_READONLY);
     }
   }
@@ -164,7 +167,8 @@ public final class TableProtection {
     if (most > 0 && sizeBytes > most) {
       throw EngineException.of(
           ErrorCode.TABLE_SIZE_EXCEEDS_MAX_DROP_SIZE_LIMIT,
-          "nothing of table %s was dropped: %s %d bytes, more than %s = %d; 0 lifts the limit",
+          "nothing of table %s was dropped: %s %d bytes, more than %s = %d; if you mean to"
+              + " delete that much, raise the setting, or set it to 0 for no limit",
           table.name().text(),
           subject,
           sizeBytes,
@@ -192,7 +196,8 @@ public final class TableProtection {
       if (freeBytes < least) {
         throw EngineException.of(
             ErrorCode.NOT_ENOUGH_SPACE,
-            "can't insert into %s: the disk has %d free bytes, fewer than %s = %d",
+            "can't insert into %s: the disk has %d free bytes, fewer than %s = %d; free some"
+                + " space, and insert again",
             table.name().text(),
             freeBytes,
             LimitKeys.MIN_FREE_DISK_BYTES_TO_PERFORM_INSERT,
@@ -221,7 +226,8 @@ public final class TableProtection {
     if (most > 0 && unfinished >= most) {
       throw EngineException.of(
           ErrorCode.TOO_MANY_MUTATIONS,
-          "table %s has %d unfinished mutations, and %s = %d; see system.mutations",
+          "table %s has %d unfinished mutations, and %s = %d; wait for them, or see in"
+              + " system.mutations why they are stuck",
           table.name().text(),
           unfinished,
           LimitKeys.NUMBER_OF_MUTATIONS_TO_THROW,

@@ -155,7 +155,8 @@ public final class Transaction implements AutoCloseable {
     if (user.isPresent()) {
       throw new EngineException(
           ErrorCode.ACCESS_DENIED,
-          "the transaction of a user takes rows only by INSERT, which checks the grants");
+          "a transaction that runs as a user accepts rows only through SQL, because only"
+              + " SQL checks the user's grants; use an INSERT statement");
     }
   }
 
@@ -362,7 +363,8 @@ public final class Transaction implements AutoCloseable {
   @Internal
   public void requireUsable() {
     if (ended) {
-      throw new EngineException(ErrorCode.INVALID_TRANSACTION, "the transaction has ended");
+      throw new EngineException(
+          ErrorCode.INVALID_TRANSACTION, "the transaction has ended; begin a new one");
     }
     Throwable cause = failure.get();
     if (cause != null) {

@@ -135,6 +135,6 @@ public final class Transactions {
   }
 
   private static EngineException engineClosed() {
-    return new EngineException(ErrorCode.ABORTED, "the engine is closed");
+    return new EngineException(ErrorCode.ABORTED, "the engine is closed; open it again to use it");
   }
 }

@@ -80,7 +80,8 @@ public interface ViewQueries {
       throws IOException {
     throw new EngineException(
         ErrorCode.NOT_IMPLEMENTED,
-        "dictionaries and refreshable views need the module engine-query");
+        "dictionaries and refreshable views need the module engine-query; add"
+            + " io.coppice:engine-query to the class path");
   }
 
   /** Runs INSERT OR REPLACE in a transaction, for the columns of a batch that is borrowed. */
@@ -91,7 +92,9 @@ public interface ViewQueries {
       InsertSettings settings,
       VectorSchemaRoot batch)
       throws IOException {
-    throw new EngineException(ErrorCode.NOT_IMPLEMENTED, "upserts need the module engine-query");
+    throw new EngineException(
+        ErrorCode.NOT_IMPLEMENTED,
+        "upserts need the module engine-query; add io.coppice:engine-query to the class path");
   }
 
   /** Whether the rights of a materialized view still allow it to read its source. */

@@ -111,7 +111,7 @@ public final class ViewRefresh {
                       .isEmpty()) {
                 throw EngineException.of(
                     ErrorCode.BAD_ARGUMENTS,
-                    "REFRESH takes numbers for the settings %s, found %s",
+                    "REFRESH accepts only the settings %s, each with a number; found %s",
                     new TreeSet<>(SETTINGS.keySet()),
                     name);
               }
@@ -122,7 +122,8 @@ public final class ViewRefresh {
             || target.view().filter(other -> other.refresh().isEmpty()).isPresent())) {
       throw new EngineException(
           ErrorCode.BAD_ARGUMENTS,
-          "a refresh can replace only a table of this server alone; use APPEND");
+          "a refresh cannot replace the rows of a replicated, Distributed or Buffer table,"
+              + " or of a view; use REFRESH … APPEND, or a non-replicated target table");
     }
   }
 
@@ -398,7 +399,8 @@ public final class ViewRefresh {
               if (former != null) {
                 throw EngineException.of(
                     ErrorCode.UNKNOWN_TABLE,
-                    "its target %s was renamed to %s, which keeps its rows; give a table the former name, or replace the view",
+                    "the view's target table %s was renamed to %s, and a refresh does not overwrite"
+                        + " a renamed table; create a table with the former name, or replace the view",
                     former.get(0).text(),
                     target.text());
               }
@@ -455,7 +457,9 @@ public final class ViewRefresh {
             InsertResult result = fill(table);
             if (!context.tables().storage(target).create().equals(old)) {
               throw EngineException.of(
-                  ErrorCode.ABORTED, "table %s was altered during the refresh", target.text());
+                  ErrorCode.ABORTED,
+                  "table %s was altered during the refresh; run SYSTEM REFRESH VIEW to try again",
+                  target.text());
             }
             return result;
           }

@@ -73,7 +73,10 @@ record OperationNodes(String root, String name, String self) {
   /** Whether a transaction was committed. Throws if there is no answer. */
   static boolean committed(MultiResult result) {
     if (result instanceof MultiResult.Unknown unknown) {
-      throw new SessionLostException("ZooKeeper did not answer: " + unknown.why());
+      throw new SessionLostException(
+          "ZooKeeper did not answer: "
+              + unknown.why()
+              + "; check that ZooKeeper is reachable, and run the statement again");
     }
     if (result instanceof MultiResult.Refused refused
         && Set.of(MultiResult.Reason.NO_AUTH, MultiResult.Reason.BAD_ARGUMENTS)
@@ -89,7 +92,8 @@ record OperationNodes(String root, String name, String self) {
   static EngineException ended() {
     return new EngineException(
         ErrorCode.FAILED_TO_SYNC_BACKUP_OR_RESTORE,
-        "the other hosts have ended the operation without this one");
+        "the other hosts have ended the backup or restore without this host; run the"
+            + " statement again");
   }
 
   /**
@@ -111,7 +115,8 @@ record OperationNodes(String root, String name, String self) {
         return true; // an earlier attempt, whose reply was lost
       }
       throw new EngineException(
-          ErrorCode.FAILED_TO_SYNC_BACKUP_OR_RESTORE, "it was restarted during the operation");
+          ErrorCode.FAILED_TO_SYNC_BACKUP_OR_RESTORE,
+          "this host was restarted during the backup or restore; run the statement again");
     }
     if (nodes.get(1).isEmpty()) {
       createTracker(session);
@@ -164,7 +169,8 @@ record OperationNodes(String root, String name, String self) {
           && anyAlive(session.children(root + "/" + other + "/stage"))) {
         throw EngineException.of(
             ErrorCode.CONCURRENT_ACCESS_NOT_SUPPORTED,
-            "%s is running, and the configuration allows one at a time",
+            "%s is running, and the configuration allows one at a time; try again when it"
+                + " has finished",
             other);
       }
     }

@@ -42,7 +42,9 @@ public record Participant(String id, int shard, int replica) {
         || !lines.stream().skip(1).allMatch(line -> line.matches("\\d{1,9} \\d{1,9} \\S+"))) {
       throw new EngineException(
           ErrorCode.BACKUP_VERSION_NOT_SUPPORTED,
-          "the operation's znode is not of version '" + HEADER + "'; upgrade this host");
+          "a newer release has started this backup or restore: its znode is not of version '"
+              + HEADER
+              + "'; upgrade this host");
     }
     return lines.stream()
         .skip(1)

@@ -141,8 +141,9 @@ public final class StageSync {
     if (!operation.await(changed, context.hostTimeout(), () -> missing.get().isEmpty())) {
       throw EngineException.of(
           ErrorCode.FAILED_TO_SYNC_BACKUP_OR_RESTORE,
-          "%s; start it, choose hosts with the settings shard_num and replica_num, or back up"
-              + " without it by coppice_allow_incomplete = 1",
+          "%s; start that host, or choose other hosts with the settings shard_num and"
+              + " replica_num. With coppice_allow_incomplete = 1 the backup goes on, but lacks"
+              + " that host's data",
           String.join(", ", missing.get()));
     }
   }

@@ -207,7 +207,8 @@ final class StageWatcher {
         abort(
             EngineException.of(
                 ErrorCode.FAILED_TO_SYNC_BACKUP_OR_RESTORE,
-                "%s has had no ZooKeeper session for %d s",
+                "%s has had no ZooKeeper session for %d s; check that it runs and reaches"
+                    + " ZooKeeper, and run the statement again",
                 Participant.describe(host),
                 context.hostTimeout().toSeconds()));
       } else {

@@ -36,7 +36,8 @@ enum ArchiveKind {
     if (path.endsWith(".tar.lzma") || path.endsWith(".7z")) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "%s: expected a directory, .tar, .tar.gz, .tzst, .tar.xz, .tar.bz2 or .zip",
+          "%s is not a supported backup location: expected a directory, .tar, .tar.gz,"
+              + " .tzst, .tar.xz, .tar.bz2 or .zip",
           path);
     }
     return Stream.of(values())
@@ -66,7 +67,10 @@ enum ArchiveKind {
     int chosen = level < 0 ? 1 : level;
     if (chosen > (this == ZSTD ? 22 : 9) || (chosen == 0 && this == BZIP2)) {
       throw EngineException.of(
-          ErrorCode.BAD_ARGUMENTS, "compression_level %d is not valid for %s", level, endings);
+          ErrorCode.BAD_ARGUMENTS,
+          "compression_level %d is not valid for %s; choose another level, or leave the setting out",
+          level,
+          endings);
     }
     return switch (this) {
       case TAR, ZIP -> out;

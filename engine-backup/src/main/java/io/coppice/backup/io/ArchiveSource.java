@@ -91,7 +91,7 @@ final class ArchiveSource implements FileSource {
       long start = at + rest.position();
       long length = entry.getSize();
       if (length > sizeBytes - start) {
-        throw new IOException("it ends inside " + entry.getName());
+        throw new IOException("the archive is cut off inside " + entry.getName());
       }
       if (entry.isFile() && !entry.isLink() && !entry.isSymbolicLink() && !entry.isSparse()) {
         add(entry.getName(), length, () -> FileRange.of(file, start, length), allowance);

@@ -177,7 +177,8 @@ public abstract class BackupOutput implements Closeable {
       locking = false;
       throw new EngineException(
           ErrorCode.BACKUP_ALREADY_EXISTS,
-          "another backup is being written to %s. If it has died, delete what it left, with %s"
+          ("another backup is being written to %s. Wait for it. If its process has died,"
+                  + " delete the files that it left, including %s")
               .formatted(describe(), store.describe(lock)),
           e);
     }
@@ -215,7 +216,8 @@ public abstract class BackupOutput implements Closeable {
     if (!isLocked()) {
       throw EngineException.of(
           ErrorCode.FAILED_TO_SYNC_BACKUP_OR_RESTORE,
-          "%s was deleted or taken by another backup while this one was being written",
+          "the lock file %s was deleted or taken by another backup while this one was"
+              + " being written; run the backup again, to a location that nothing else uses",
           store.describe(lock));
     }
   }
@@ -290,7 +292,7 @@ public abstract class BackupOutput implements Closeable {
     }
     if (kept) {
       throw new LeftoverException(
-          "What it has stored is kept, and the same statement resumes it", null);
+          "The files that the backup has stored are kept, and the same statement resumes it", null);
     }
   }
 

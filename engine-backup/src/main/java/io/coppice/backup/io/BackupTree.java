@@ -74,7 +74,9 @@ public final class BackupTree implements Closeable {
         });
     if (marks.containsKey("")) {
       throw EngineException.of(
-          ErrorCode.BAD_ARGUMENTS, "%s is a backup; name the directory that has the backups", root);
+          ErrorCode.BAD_ARGUMENTS,
+          "%s is itself a backup; name the directory that contains the backups",
+          root);
     }
     List<Found> found = new ArrayList<>();
     for (Map.Entry<String, Set<String>> one : marks.entrySet()) {
@@ -160,7 +162,7 @@ public final class BackupTree implements Closeable {
   private static EngineException changed(FileStore backup) {
     return EngineException.of(
         ErrorCode.BACKUP_ALREADY_EXISTS,
-        "a backup has begun at %s; try again",
+        "a new backup has begun at %s meanwhile; try again when it has finished",
         backup.describe(""));
   }
 

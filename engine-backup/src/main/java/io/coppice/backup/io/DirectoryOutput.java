@@ -96,8 +96,9 @@ final class DirectoryOutput extends BackupOutput {
     if (!dead && !claimant.takeOver()) {
       throw EngineException.of(
           ErrorCode.BACKUP_ALREADY_EXISTS,
-          "another backup is being written to %s. If it has died, resume it on the server that"
-              + " began it, or with coppice_take_over = 1",
+          "another backup is being written to %s. Wait for it. If its process has died,"
+              + " repeat its statement on the server that began it, or on another server with"
+              + " coppice_take_over = 1",
           describe());
     }
     requireMark(); // files with neither a lock nor this mark would be taken for somebody else's
@@ -206,7 +207,8 @@ final class DirectoryOutput extends BackupOutput {
   @Override
   String leftovers(Exception cause) {
     return keeping
-        ? "What it has stored is kept, but %s could not be deleted: %s. The same statement on this server resumes it"
+        ? ("The files that the backup has stored are kept, but %s could not be deleted: %s."
+                + " The same statement on this server resumes it")
             .formatted(store.describe(LOCK), cause.getMessage())
         : super.leftovers(cause);
   }

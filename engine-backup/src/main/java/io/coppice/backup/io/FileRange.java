@@ -55,7 +55,7 @@ final class FileRange implements SeekableByteChannel {
       return -1;
     }
     if (allowedBytes <= 0) {
-      throw new IOException("its headers are too large for the heap");
+      throw new IOException("the archive's headers are too large for the heap; raise -Xmx");
     }
     int limit = target.limit();
     target.limit(target.position() + (int) Math.min(target.remaining(), sizeBytes - position));
@@ -74,7 +74,7 @@ final class FileRange implements SeekableByteChannel {
   @Override
   public SeekableByteChannel position(long other) throws IOException {
     if (other < 0) {
-      throw new IOException("it has the negative offset " + other);
+      throw new IOException("the archive is damaged: it has the negative offset " + other);
     }
     position = other;
     return this;

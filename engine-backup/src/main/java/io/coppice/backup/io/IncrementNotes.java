@@ -99,7 +99,8 @@ public final class IncrementNotes implements Closeable {
       }
     } catch (IOException | EngineException e) {
       warn(
-          "can't note the increment %s in its base, so prune only a directory that has both"
+          ("can't record the incremental backup %s in its base backup; prune only a"
+                  + " directory that holds both, or the base may be deleted")
               .formatted(increment),
           e);
       return;
@@ -107,7 +108,8 @@ public final class IncrementNotes implements Closeable {
     if (store.size(REMOVING).isPresent()) {
       throw EngineException.of(
           ErrorCode.BACKUP_NOT_FOUND,
-          "the base backup is being removed; choose another, or delete %s if no prune is running",
+          "the base backup is being removed by a prune; choose another base, or delete %s"
+              + " if no prune is running",
           store.describe(REMOVING));
     }
   }
@@ -173,7 +175,8 @@ public final class IncrementNotes implements Closeable {
       if (found.size() == before && !isInSight(note, candidates)) {
         throw EngineException.of(
             ErrorCode.BACKUP_NOT_FOUND,
-            "the directory of %s is not mounted, or is gone; if it is gone for good, delete %s",
+            "the directory of the incremental backup %s is not mounted, or is gone; mount"
+                + " it, or if it is gone for good, delete %s",
             candidates.iterator().next(),
             store.describe(note));
       }
@@ -189,7 +192,7 @@ public final class IncrementNotes implements Closeable {
     if (lines.size() != 3 || !lines.get(0).equals(HEADER)) {
       throw EngineException.of(
           ErrorCode.BACKUP_VERSION_NOT_SUPPORTED,
-          "%s is damaged, or is not of version '%s'",
+          "%s is damaged, or a newer release wrote it: expected '%s'",
           store.describe(note),
           HEADER);
     }
@@ -197,7 +200,7 @@ public final class IncrementNotes implements Closeable {
     if (!locations.mayFollow(base, noted)) {
       throw EngineException.of(
           ErrorCode.DATABASE_ACCESS_DENIED,
-          "%s names %s, whose endpoint the configuration lacks",
+          "%s names %s, whose S3 endpoint is not configured; add the endpoint to the configuration",
           store.describe(note),
           noted);
     }

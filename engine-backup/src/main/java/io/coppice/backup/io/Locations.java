@@ -121,7 +121,9 @@ public record Locations(
   FileStore directory(BackupLocation location) throws IOException {
     if (isArchive(location)) {
       throw EngineException.of(
-          ErrorCode.BAD_ARGUMENTS, "%s names an archive, and not a directory", location);
+          ErrorCode.BAD_ARGUMENTS,
+          "%s names an archive, and not a directory; this operation needs a directory",
+          location);
     }
     return place(location, true).store();
   }
@@ -199,8 +201,9 @@ public record Locations(
     }
     throw EngineException.of(
         ErrorCode.DATABASE_ACCESS_DENIED,
-        "clients may use File only below the configuration's backups/allowed_path, and %s",
-        known.allowedPaths().isEmpty() ? "none is set" : "'" + text + "' is not");
+        "clients may back up to File(…) only below a directory that backups/allowed_path"
+            + " lists in the server's configuration, and %s",
+        known.allowedPaths().isEmpty() ? "none is set" : "'" + text + "' is outside them");
   }
 
   private static Path existingAncestor(Path path) {
@@ -229,7 +232,7 @@ public record Locations(
     if (disk == null) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "%s: the disks for backups are %s",
+          "%s names a disk that is not configured for backups; the disks for backups are %s",
           location,
           new TreeSet<>(known.disks().keySet()));
     }
@@ -257,7 +260,8 @@ public record Locations(
     if (restricted && configured.isEmpty()) {
       throw EngineException.of(
           ErrorCode.DATABASE_ACCESS_DENIED,
-          "clients may use S3 only below an endpoint of the configuration's s3, and '%s' is not",
+          "clients may use only the S3 endpoints that the section s3 of the server's"
+              + " configuration lists, and '%s' is outside them; add the endpoint there",
           url);
     }
     List<String> given = location.arguments();
@@ -395,7 +399,7 @@ public record Locations(
         if (scratch.disk().freeBytes() < RESERVE_BYTES) {
           throw EngineException.of(
               ErrorCode.NOT_ENOUGH_SPACE,
-              "%s does not fit into %s when it is unpacked",
+              "there is no room to unpack %s in %s; free some space there",
               name,
               scratch.disk().describe(DiskPath.parent(path)));
         }

@@ -57,7 +57,8 @@ public record Unfinished(
       if (!lines.matches()) {
         throw EngineException.of(
             ErrorCode.BACKUP_VERSION_NOT_SUPPORTED,
-            "%s is damaged, or is not of version '%s'; delete the unfinished backup",
+            "%s is damaged, or a newer release wrote it: expected '%s'; delete the"
+                + " unfinished backup, and back up again",
             store.describe(NAME),
             HEADER);
       }

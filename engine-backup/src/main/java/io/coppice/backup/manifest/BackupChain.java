@@ -137,7 +137,11 @@ public final class BackupChain implements Closeable {
     while (!needed.isEmpty()) {
       Manifest.Base recorded = increment.base().orElseThrow(() -> noBase(location));
       if (!seen.add(recorded.uuid())) {
-        throw EngineException.of(ErrorCode.WRONG_BASE_BACKUP, "%s is its own base", at);
+        throw EngineException.of(
+            ErrorCode.WRONG_BASE_BACKUP,
+            "the backup %s names itself as its base backup, so its chain is damaged; give"
+                + " the right base with the setting base_backup",
+            at);
       }
       List<BackupLocation> candidates =
           base.isPresent() && bases.isEmpty()
@@ -165,7 +169,8 @@ public final class BackupChain implements Closeable {
   private static EngineException noBase(BackupLocation location) {
     return EngineException.of(
         ErrorCode.NO_BASE_BACKUP,
-        "a backup in the chain of %s uses a base and names none",
+        "a backup in the chain of %s is incremental, but does not name its base; give"
+            + " the setting base_backup",
         location);
   }
 
@@ -215,7 +220,8 @@ public final class BackupChain implements Closeable {
               Optional.of(
                   EngineException.of(
                       ErrorCode.WRONG_BASE_BACKUP,
-                      "the base backup %s has UUID %s, expected %s",
+                      "the base backup %s has UUID %s, expected %s; it is another backup than the"
+                          + " increment was built on, so give the right one with the setting base_backup",
                       candidate,
                       found.get().manifest().uuid(),
                       uuid));
@@ -342,7 +348,8 @@ public final class BackupChain implements Closeable {
       if (entry == null) {
         throw EngineException.of(
             ErrorCode.WRONG_BASE_BACKUP,
-            "%s needs a file of %s, which the base backup %s does not list",
+            "%s needs a file of %s, which the base backup %s does not list; give the right"
+                + " base with the setting base_backup, or restore another backup",
             file.name(),
             base,
             sources.get(depth + 1).describe(""));
@@ -437,7 +444,8 @@ public final class BackupChain implements Closeable {
     if (sizeBytes > Math.min(MAX_SMALL_BYTES, Heap.budgetBytes() / 8)) {
       throw EngineException.of(
           ErrorCode.BACKUP_DAMAGED,
-          "%s of %s has %d bytes, too many for such a file",
+          "%s of %s has %d bytes, too many for such a file; the backup is damaged, so"
+              + " restore another",
           file.name(),
           describe(),
           sizeBytes);
@@ -463,7 +471,8 @@ public final class BackupChain implements Closeable {
       if (file.isPresent() ? !file.get().content().equals(expected) : filesIn(path).isEmpty()) {
         throw EngineException.of(
             ErrorCode.BACKUP_DAMAGED,
-            "the manifest of %s has no %s of %s, which that part needs",
+            "the manifest of %s lists no file %s of %s, which its part needs; the backup is"
+                + " damaged, so restore another",
             describe(),
             path,
             expected);

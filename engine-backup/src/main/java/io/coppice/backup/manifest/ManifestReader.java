@@ -75,7 +75,7 @@ public final class ManifestReader {
       return new ManifestReader(name, wanted, files, allowance).read(in);
     } catch (XMLStreamException | IllegalArgumentException | DateTimeParseException e) {
       throw new EngineException(
-          ErrorCode.BACKUP_DAMAGED, name + " is not a manifest: " + e.getMessage(), e);
+          ErrorCode.BACKUP_DAMAGED, name + " is not a valid backup manifest: " + e.getMessage(), e);
     }
   }
 
@@ -140,7 +140,8 @@ public final class ManifestReader {
             || (element.equals(Manifest.FORMAT) && !text.equals("1")))) {
       throw EngineException.of(
           ErrorCode.BACKUP_VERSION_NOT_SUPPORTED,
-          "%s has %s %s, expected version 1 or 2 and %s 1",
+          "%s has %s %s, expected version 1 or 2 and %s 1; restore it with the release"
+              + " that wrote it",
           name,
           element,
           text,
@@ -153,7 +154,8 @@ public final class ManifestReader {
     if (isTrue("encrypted_by_disk") || fields.containsKey("object_key")) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "%s: %s is encrypted or is a snapshot of an object store, which is not supported",
+          "%s: %s is encrypted or is a snapshot of an object store, which is not"
+              + " supported; make a plain backup instead",
           name,
           path);
     }

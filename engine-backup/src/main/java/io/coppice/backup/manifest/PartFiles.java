@@ -84,7 +84,7 @@ public final class PartFiles {
     }
     throw EngineException.of(
         ErrorCode.BACKUP_DAMAGED,
-        "%s: expected %s, found %s; check the table, or back up another replica",
+        "%s is damaged: expected %s, found %s; run CHECK TABLE, or back up another replica",
         disk.describe(file),
         expected,
         found);

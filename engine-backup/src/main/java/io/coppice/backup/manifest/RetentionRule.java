@@ -40,7 +40,7 @@ import java.util.function.Predicate;
 public record RetentionRule(
     int newest, Instant since, Predicate<String> linked, boolean byContents) {
   public RetentionRule {
-    Check.argument(newest >= 1, "at least one backup must stay, and not %d", newest);
+    Check.argument(newest >= 1, "at least one backup must be kept, but the rule keeps %d", newest);
   }
 
   public RetentionRule(int newest, Instant since, Predicate<String> linked) {
@@ -77,8 +77,9 @@ public record RetentionRule(
       } else if (one.unfinished().isEmpty()) {
         throw EngineException.of(
             ErrorCode.BACKUP_ALREADY_EXISTS,
-            "%s is being written, and may build on any backup. If it has died, delete it and its"
-                + " lock",
+            "backup %s is still being written, and may use any other backup as its base;"
+                + " prune when it has finished. If its process has died, delete that backup and"
+                + " its lock file",
             one.path());
       }
     }

@@ -62,8 +62,9 @@ final class BackupContents implements Selection.Listing {
         && !settings.oneShard()) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "the backup has %d shards and the target has %d; restore ON CLUSTER with as many shards,"
-              + " or a shard at a time with the settings shard_num_in_backup and shard_num",
+          "the backup has %d shards and the target has %d; restore ON CLUSTER with as many"
+              + " shards, or restore one shard at a time with the settings shard_num_in_backup"
+              + " and shard_num",
           count,
           shards);
     }
@@ -234,11 +235,14 @@ final class BackupContents implements Selection.Listing {
                 .orElseThrow(
                     () ->
                         EngineException.of(
-                            ErrorCode.BACKUP_DAMAGED, "'%s' is not a valid part name", name));
+                            ErrorCode.BACKUP_DAMAGED,
+                            "the backup is damaged: '%s' is not a valid part name; restore another backup",
+                            name));
         if (part.patch()) {
           throw EngineException.of(
               ErrorCode.NOT_IMPLEMENTED,
-              "can't restore patch part %s; APPLY PATCHES before the backup is made",
+              "can't restore patch part %s, which holds a lightweight UPDATE; run ALTER TABLE"
+                  + " … APPLY PATCHES on the source, and back up again",
               part);
         }
         parts.put(part, paths.data(table) + "/" + name);

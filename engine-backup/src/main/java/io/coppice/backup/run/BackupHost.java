@@ -57,6 +57,8 @@ public interface BackupHost {
    */
   default Map<String, EngineException> run(
       Request request, Backup statement, List<Participant> hosts) {
-    throw new EngineException(ErrorCode.NOT_IMPLEMENTED, "this host can only launch operations");
+    throw new EngineException(
+        ErrorCode.NOT_IMPLEMENTED,
+        "this host can only start backups and restores on other hosts, and holds no tables itself");
   }
 }

@@ -127,7 +127,9 @@ record BackupJob(Operation operation, BackupSource source, Supplier<BackupOutput
           if (!operation.settings().allowIncomplete()) {
             throw EngineException.of(
                 ErrorCode.CANNOT_BACKUP_TABLE,
-                "%s; give all replicas both tables and this release, choose one with replica_num, or set %s = 1",
+                "%s; create both tables on all replicas and upgrade them to this release, or"
+                    + " choose one replica with replica_num. With %s = 1 the backup goes on, but may"
+                    + " be inconsistent",
                 risk,
                 BackupSettings.ALLOW_INCOMPLETE);
           }
@@ -146,7 +148,10 @@ record BackupJob(Operation operation, BackupSource source, Supplier<BackupOutput
             operation.settings().checksumPrefixLength(),
             byHost);
     if (plan.entries().isEmpty()) {
-      throw new EngineException(ErrorCode.BACKUP_IS_EMPTY, "the statement selects nothing");
+      throw new EngineException(
+          ErrorCode.BACKUP_IS_EMPTY,
+          "the BACKUP statement selects no table or database; check its names and its"
+              + " EXCEPT clauses");
     }
     operation.totals(plan.entries());
     operation.planned(operation.state().totals().storedBytes());
@@ -229,7 +234,7 @@ record BackupJob(Operation operation, BackupSource source, Supplier<BackupOutput
         && !base().map(Manifest.Base::uuid).equals(base.map(Manifest.Base::uuid))) {
       throw new EngineException(
           ErrorCode.WRONG_BASE_BACKUP,
-          "the base backup was replaced while the increment was written");
+          "the base backup was replaced while the increment was written; run the backup again");
     }
     operation.cancellation().check();
     long manifestBytes;
@@ -251,8 +256,8 @@ record BackupJob(Operation operation, BackupSource source, Supplier<BackupOutput
         if (earlier.isPresent() && output.isResumed()) {
           throw EngineException.of(
               ErrorCode.NOT_IMPLEMENTED,
-              "%s is of an earlier release, which cannot resume a backup; upgrade it, or choose"
-                  + " another location",
+              "%s runs an earlier release, which cannot resume a backup; upgrade that host, or"
+                  + " choose another location",
               earlier.get());
         } else if (earlier.isPresent()) {
           output.forbidResuming();
@@ -281,7 +286,8 @@ record BackupJob(Operation operation, BackupSource source, Supplier<BackupOutput
       if (!votes.get(host).equals(base.map(UUID::toString).orElse(""))) {
         throw EngineException.of(
             ErrorCode.WRONG_BASE_BACKUP,
-            "%s has another backup at the base's location",
+            "%s finds a different backup at the location of the base backup; all hosts need"
+                + " the same file system or bucket there",
             sync.describe(host));
       }
     }
@@ -297,7 +303,7 @@ record BackupJob(Operation operation, BackupSource source, Supplier<BackupOutput
               if (!shared.size(file.storedName()).equals(OptionalLong.of(file.storedBytes()))) {
                 throw EngineException.of(
                     ErrorCode.BACKUP_DAMAGED,
-                    "no host has written %s",
+                    "the backup is incomplete: no host has written %s; run the backup again",
                     shared.describe(file.storedName()));
               }
             });

@@ -84,7 +84,9 @@ final class BackupPlan {
       FileInfo file = entries.get(i);
       if (i > 0 && FileInfo.BY_NAME.compare(entries.get(i - 1), file) == 0) {
         throw EngineException.of(
-            ErrorCode.BACKUP_ENTRY_ALREADY_EXISTS, "%s would be in the backup twice", file.name());
+            ErrorCode.BACKUP_ENTRY_ALREADY_EXISTS,
+            "%s would be in the backup twice; name each table only once",
+            file.name());
       }
       if (file.storedBytes() > 0) {
         Tail tail = new Tail(file.content(), file.base());

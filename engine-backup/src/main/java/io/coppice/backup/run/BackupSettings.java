@@ -153,7 +153,9 @@ public final class BackupSettings {
         (name, value) -> {
           if (REFUSED.contains(name) && !SettingType.text(value).matches("(?i)0|false|")) {
             throw EngineException.of(
-                ErrorCode.NOT_IMPLEMENTED, "the setting %s is not supported", name);
+                ErrorCode.NOT_IMPLEMENTED,
+                "the setting %s is not supported for backups; leave it out",
+                name);
           }
           if (!OF_SESSION.contains(name) && !isOwn(name, statement.restore())) {
             throw EngineException.of(
@@ -167,20 +169,26 @@ public final class BackupSettings {
       throw wrong("an incremental backup needs deduplicate_files = 1");
     }
     if (!text(NAME_GENERATOR).orElse("").matches("(?i)|0|false|checksum")) {
-      throw wrong(NAME_GENERATOR + " must be 'checksum' or ''");
+      throw wrong("the setting " + NAME_GENERATOR + " must be 'checksum' or ''");
     }
     if (takeOver() && !resumable()) {
-      throw wrong(TAKE_OVER + " needs " + RESUMABLE + " and coppice_fsync");
+      throw wrong(
+          "the setting "
+              + TAKE_OVER
+              + " works only together with "
+              + RESUMABLE
+              + " = 1 and coppice_fsync = 1");
     }
     if (!text("compression_method").orElse("").matches("|deflate|store")) {
-      throw wrong("compression_method is for zip, and must be 'deflate' or 'store'");
+      throw wrong(
+          "compression_method applies only to zip archives, and must be 'deflate' or 'store'");
     }
     if (id().filter(
             id ->
                 id.codePoints()
                     .anyMatch(c -> c < ' ' || Character.getType(c) == Character.SURROGATE))
         .isPresent()) {
-      throw wrong("id must be UTF-8 without control characters");
+      throw wrong("the setting id must be UTF-8 without control characters");
     }
   }
 

@@ -51,7 +51,10 @@ public final class Definitions {
   private static Matcher head(String text) {
     Matcher head = HEAD.matcher(text);
     if (!head.matches()) {
-      throw new EngineException(ErrorCode.BACKUP_DAMAGED, "a definition is not a CREATE statement");
+      throw new EngineException(
+          ErrorCode.BACKUP_DAMAGED,
+          "the backup is damaged: one of its definitions is not a CREATE statement;"
+              + " restore another backup");
     }
     return head;
   }

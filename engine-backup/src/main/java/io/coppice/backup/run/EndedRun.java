@@ -63,7 +63,9 @@ final class EndedRun {
     if (with.isPresent() && without.isPresent()) {
       throw EngineException.of(
           ErrorCode.CANNOT_RESTORE_TABLE,
-          "an earlier RESTORE of this backup seems to have added all rows, so this one would double those of %s. To add all rows again, run SYSTEM ABANDON RESTORE %s on each host first",
+          "an earlier RESTORE of this backup seems to have added all rows, so this RESTORE"
+              + " would double the rows of %s. To add all rows again, run SYSTEM ABANDON RESTORE"
+              + " %s on each host first",
           without.get(),
           with.get());
     }

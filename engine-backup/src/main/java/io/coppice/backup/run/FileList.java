@@ -75,7 +75,8 @@ record FileList(List<Group> groups) {
     if (version != VERSION) {
       throw EngineException.of(
           ErrorCode.BACKUP_VERSION_NOT_SUPPORTED,
-          "a host's file list has version %d, expected %d",
+          "a host has sent its list of files in format version %d, expected %d; run the"
+              + " same release on all hosts",
           version,
           VERSION);
     }

@@ -32,7 +32,8 @@ final class HostChoice {
     if (wanted.isEmpty()) {
       throw EngineException.of(
           ErrorCode.WRONG_BACKUP_SETTINGS,
-          "cluster %s has no host with that shard_num and replica_num",
+          "cluster %s has no host with that shard_num and replica_num; system.clusters"
+              + " lists the numbers",
           cluster);
     }
     Optional<Integer> missing = missingShard(all, wanted);
@@ -41,7 +42,9 @@ final class HostChoice {
         && !operation.settings().oneShard()) {
       throw EngineException.of(
           ErrorCode.WRONG_BACKUP_SETTINGS,
-          "shard %d has no replica of that replica_num, so the backup would lack it; name one shard with shard_num, or skip offline hosts with %s = 1",
+          "shard %d has no replica of that replica_num, so the backup would lack it; name"
+              + " one shard with shard_num, or set %s = 1 to skip offline hosts, whose data the"
+              + " backup then lacks",
           missing.get(),
           BackupSettings.ALLOW_INCOMPLETE);
     }
@@ -87,7 +90,8 @@ final class HostChoice {
           && host.source().routes(statement.elements()).spoolDepth() > 0) {
         throw EngineException.of(
             ErrorCode.NO_ACTIVE_REPLICAS,
-            "%s, and its spools may have rows of these tables; start it, or back up without them by %s = 1",
+            "%s, and its Distributed tables may hold unsent rows for these tables; start"
+                + " that host, or set %s = 1 to back up without those rows",
             failure.getMessage(),
             BackupSettings.ALLOW_INCOMPLETE);
       }
@@ -95,7 +99,7 @@ final class HostChoice {
         chosen.remove(one);
         operation.warn(
             failure.getMessage()
-                + ", so the backup lacks its spools and the rows that only it has");
+                + ", so the backup lacks that host's unsent rows, and the rows that only that host has");
       } else if (settings.allowIncomplete() || failure.code() == ErrorCode.UNKNOWN_SETTING) {
         operation.warn("the backup may lack rows of a spool: " + failure.getMessage());
       } else {
@@ -107,7 +111,8 @@ final class HostChoice {
             shard -> {
               throw EngineException.of(
                   ErrorCode.NO_ACTIVE_REPLICAS,
-                  "no chosen host of shard %d is online, so the backup would lack it",
+                  "no chosen host of shard %d is online, so the backup would lack it; start a"
+                      + " replica of that shard",
                   shard);
             });
     return chosen;

@@ -156,7 +156,8 @@ public final class Operations {
     if (!statement.restore() && Locations.isArchive(statement.location())) {
       throw new EngineException(
           ErrorCode.NOT_IMPLEMENTED,
-          "several hosts cannot write one archive; back up ON CLUSTER to a directory or prefix");
+          "several hosts cannot write one archive; back up ON CLUSTER to a directory or an"
+              + " S3 prefix");
     }
     if (!Stream.concat(Stream.of(statement.location()), statement.base().stream())
         .allMatch(operation.locations()::hasConfiguredKeys)) {
@@ -196,8 +197,8 @@ public final class Operations {
     if (!(settings.remove(BackupSettings.OPERATION) instanceof Literal.StringLiteral uuid)) {
       throw new EngineException(
           ErrorCode.NOT_IMPLEMENTED,
-          "Coppice takes part in BACKUP and RESTORE ON CLUSTER only if the initiator is Coppice"
-              + " too");
+          "Coppice takes part in BACKUP and RESTORE ON CLUSTER only if the initiator is"
+              + " Coppice too; send the statement to a Coppice server");
     }
     if (settings.remove(BackupSettings.SPOOLS_ONLY) != null) {
       sendSpools(announced.withSettings(settings));
@@ -242,15 +243,20 @@ public final class Operations {
   private synchronized void register(Operation operation, boolean own) {
     String id = operation.state().id();
     if (stopped) {
-      throw new EngineException(ErrorCode.ABORTED, "the engine is closing");
+      throw new EngineException(
+          ErrorCode.ABORTED, "the engine is closing; run the statement again after the restart");
     }
     if (own && listed.containsKey(id)) {
-      throw EngineException.of(ErrorCode.BAD_ARGUMENTS, "the id '%s' is already in use", id);
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS,
+          "the id '%s' is already in use by another backup or restore; choose another id,"
+              + " or leave the setting out",
+          id);
     }
     if (running.size() >= MOST_RUNNING) {
       throw EngineException.of(
           ErrorCode.TOO_MANY_SIMULTANEOUS_QUERIES,
-          "%d backups and restores are running",
+          "%d backups and restores are running, which is the limit; try again when one has finished",
           running.size());
     }
     for (Operation other : running) {
@@ -259,7 +265,8 @@ public final class Operations {
           && !other.uuid().equals(operation.uuid())) {
         throw EngineException.of(
             ErrorCode.CONCURRENT_ACCESS_NOT_SUPPORTED,
-            "%s is running, and the configuration allows one at a time",
+            "%s is running, and the configuration allows one at a time; try again when it"
+                + " has finished",
             other.name());
       }
     }

@@ -103,7 +103,9 @@ final class PendingLookups {
       if (read.contains(one.table().create().name())) {
         throw new EngineException(
                 ErrorCode.CANNOT_RESTORE_TABLE,
-                "a pending mutation looks up values that may depend on the table's own rows; coppice_skip_mutations = 1 restores the rows without it")
+                "the backup has an unfinished mutation whose lookup may depend on the table's"
+                    + " own rows, so it cannot be applied during the restore. With"
+                    + " coppice_skip_mutations = 1 the rows are restored as they were before that mutation")
             .within(RestorePlan.nothingRestored(one.source()));
       }
     }

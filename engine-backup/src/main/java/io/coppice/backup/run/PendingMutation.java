@@ -58,7 +58,10 @@ public record PendingMutation(long number, SortedMap<String, Long> blocks, Strin
   static PendingMutation parse(FileInfo file, byte[] bytes) {
     Matcher text = TEXT.matcher(ByteText.of(bytes));
     if (!file.file().matches("\\d{1,18}\\.txt") || !text.matches()) {
-      throw EngineException.of(ErrorCode.BACKUP_DAMAGED, "%s is not a mutation", file.name());
+      throw EngineException.of(
+          ErrorCode.BACKUP_DAMAGED,
+          "the backup is damaged: %s is not a valid mutation file; restore another backup",
+          file.name());
     }
     SortedMap<String, Long> blocks = new TreeMap<>();
     if (text.group("block") != null) {

@@ -190,7 +190,9 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
         rethrowUnlessLag(e);
         throw EngineException.of(
             ErrorCode.CANNOT_RESTORE_TABLE,
-            "table %s lags, so it could keep the ids of deleted rows and drop inserts that are sent again. Nothing was restored. Wait for its mutations or run SYSTEM SYNC REPLICA, or set %s = 1: %s",
+            "this replica of table %s is lagging, so it could keep the deduplication ids of"
+                + " deleted rows and drop inserts that are sent again. Nothing was restored. Wait"
+                + " for its mutations or run SYSTEM SYNC REPLICA. Set %s = 1 only to accept that risk: %s",
             name.text(),
             BackupSettings.ALLOW_LAGGING,
             e.getMessage());
@@ -365,7 +367,8 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
     if (!skipped.isEmpty() && !target.added(one.table()).containsAll(skipped)) {
       throw EngineException.of(
           ErrorCode.CANNOT_RESTORE_TABLE,
-          "table %s has lost parts of an earlier run meanwhile; run the statement again",
+          "table %s has meanwhile lost parts that an earlier run of this RESTORE added;"
+              + " run the statement again",
           one.table().create().name().text());
     }
   }
@@ -400,7 +403,8 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
         if (!vote.apply(BACKUP).equals(Optional.of(uuid))) {
           throw EngineException.of(
               ErrorCode.FAILED_TO_SYNC_BACKUP_OR_RESTORE,
-              "the destination is not shared: %s has another backup at %s",
+              "the backup's location is not shared: %s finds a different backup at %s; all"
+                  + " hosts need the same file system or bucket there",
               sync.get().describe(host),
               chain.describe());
         }
@@ -604,7 +608,7 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
       if (chain.find(part + "/" + file).isEmpty()) {
         throw EngineException.of(
             ErrorCode.BACKUP_DAMAGED,
-            "the manifest of %s has no %s/%s",
+            "the manifest of %s does not list %s/%s; the backup is damaged, so restore another",
             chain.describe(),
             part,
             file);
@@ -622,7 +626,8 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
     if (missingBytes > disk.freeBytes()) {
       throw EngineException.of(
           ErrorCode.NOT_ENOUGH_SPACE,
-          "the restore needs %d bytes, and %s has %d free",
+          "the restore needs %d bytes, and %s has %d free; free some space, and run the"
+              + " RESTORE again",
           (long) missingBytes,
           disk.describe(""),
           disk.freeBytes());

@@ -285,7 +285,7 @@ final class RestorePlan {
           setting.equals("create_table")
               ? ErrorCode.CANNOT_RESTORE_TABLE
               : ErrorCode.CANNOT_RESTORE_DATABASE,
-          "%s %s, which the setting %s forbids",
+          "%s %s, which the setting %s forbids; change that setting, or restore AS another name",
           what,
           exists ? "already exists" : "does not exist",
           setting);
@@ -348,7 +348,8 @@ final class RestorePlan {
             .isPresent()) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "%s = 1 cannot replace its source; leave it out with EXCEPT TABLES",
+          "%s = 1 cannot replace this dictionary's source; leave the dictionary out with"
+              + " EXCEPT TABLES",
           ServerKeys.RESTORE_REPLACE_EXTERNAL_DICTIONARY_SOURCE_TO_NULL);
     }
     CreateTable create = stored.withUuid(uuid);
@@ -456,7 +457,8 @@ final class RestorePlan {
       return commands;
     } catch (EngineException e) {
       throw e.within(
-          "can't apply the pending mutation %s; coppice_skip_mutations = 1 restores the rows without it"
+          ("the backup has the unfinished mutation %s, which cannot be applied. With"
+                  + " coppice_skip_mutations = 1 the rows are restored as they were before that mutation")
               .formatted(StoredSets.commands(mutation.commands())));
     }
   }

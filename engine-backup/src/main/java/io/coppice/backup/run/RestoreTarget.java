@@ -124,13 +124,17 @@ public interface RestoreTarget {
    */
   default Runnable planAccess(
       List<String> texts, Existing existing, Consumer<EngineException> leftOut) {
-    throw new EngineException(ErrorCode.NOT_IMPLEMENTED, "users cannot be restored here");
+    throw new EngineException(
+        ErrorCode.NOT_IMPLEMENTED,
+        "this restore target cannot store users; restore them on a server");
   }
 
   /** As {@link #planAccess}, for the CREATE statements of SQL functions. */
   default Runnable planFunctions(
       List<String> texts, Existing existing, Consumer<EngineException> leftOut) {
-    throw new EngineException(ErrorCode.NOT_IMPLEMENTED, "functions cannot be restored here");
+    throw new EngineException(
+        ErrorCode.NOT_IMPLEMENTED,
+        "this restore target cannot store functions; restore them on a server");
   }
 
   boolean hasDatabase(String name);
@@ -337,7 +341,9 @@ public interface RestoreTarget {
   /** Throws unless the text of {@link BackupSource.TableCopy#producers} can be restored. */
   default void checkProducers(String text) {
     if (!text.isEmpty()) {
-      throw new EngineException(ErrorCode.NOT_IMPLEMENTED, "producers cannot be restored here");
+      throw new EngineException(
+          ErrorCode.NOT_IMPLEMENTED,
+          "this restore target cannot store producer positions; restore them on a server");
     }
   }
 

@@ -127,7 +127,10 @@ public record Selection(List<String> databases, List<Item> tables, Renaming rena
     for (String name : names.toList()) {
       if (!seen.add(name)) {
         throw EngineException.of(
-            ErrorCode.BACKUP_ENTRY_ALREADY_EXISTS, "two sources would both be named %s", name);
+            ErrorCode.BACKUP_ENTRY_ALREADY_EXISTS,
+            "two tables of the statement would both be named %s; give one of them another"
+                + " name with AS",
+            name);
       }
     }
   }

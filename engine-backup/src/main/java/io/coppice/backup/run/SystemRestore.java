@@ -64,9 +64,9 @@ record SystemRestore(
               ErrorCode.ACCESS_DENIED,
               access
                   ? "users, roles, policies, profiles and quotas are not restored without the grant"
-                      + " ALL WITH GRANT OPTION"
+                      + " ALL WITH GRANT OPTION; restore them as a user that has it"
                   : "SQL functions are not restored without the grants CREATE FUNCTION and DROP"
-                      + " FUNCTION"));
+                      + " FUNCTION; restore them as a user that has both"));
       return Optional.empty();
     }
     return Optional.of(planner.plan(texts, existing, leftOut));

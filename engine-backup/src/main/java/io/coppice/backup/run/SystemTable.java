@@ -58,7 +58,9 @@ public enum SystemTable {
         && !(named.partitions().isEmpty()
             && named.as().orElse(named.name()).equals(named.name()))) {
       throw EngineException.of(
-          ErrorCode.BAD_ARGUMENTS, "%s takes neither AS nor PARTITIONS", named.name().text());
+          ErrorCode.BAD_ARGUMENTS,
+          "%s takes neither AS nor PARTITIONS; leave these clauses out",
+          named.name().text());
     }
     return found;
   }

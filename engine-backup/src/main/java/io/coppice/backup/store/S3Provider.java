@@ -59,7 +59,10 @@ public interface S3Provider {
    */
   default Runnable prepareKeys(ObjectStore store, S3Endpoint endpoint) {
     throw EngineException.of(
-        ErrorCode.INVALID_CONFIG_PARAMETER, "to change the keys of %s needs a restart", endpoint);
+        ErrorCode.INVALID_CONFIG_PARAMETER,
+        "the S3 keys of %s cannot be changed while the server runs; restart it to apply"
+            + " the change",
+        endpoint);
   }
 
   /** What follows the bucket in the endpoint's URL: nothing, or a path that ends with a slash. */

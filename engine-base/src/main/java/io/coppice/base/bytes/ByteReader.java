@@ -79,13 +79,13 @@ public final class ByteReader {
     return at == limit
         ? EngineException.of(
             ErrorCode.ATTEMPT_TO_READ_AFTER_EOF,
-            "%s: ends at offset %d, expected %d more bytes",
+            "%s is cut short: it ends at offset %d, expected %d more bytes",
             name,
             offset(),
             size)
         : EngineException.of(
             ErrorCode.CANNOT_READ_ALL_DATA,
-            "%s: expected %d bytes at offset %d, found %d",
+            "%s: expected %d bytes at offset %d, found %d; the data is cut short or damaged",
             name,
             size,
             offset(),
@@ -139,7 +139,7 @@ public final class ByteReader {
       Check.argument(most >= 0, "limit %d", most);
       throw EngineException.of(
           ErrorCode.TOO_LARGE_ARRAY_SIZE,
-          "%s: %s %s at offset %d, at most %d are possible",
+          "%s: %s %s at offset %d, at most %d are possible; the data is damaged",
           name,
           Long.toUnsignedString(value),
           what,
@@ -166,7 +166,7 @@ public final class ByteReader {
     if (size < 0 || size > maxBytes) {
       throw EngineException.of(
           ErrorCode.TOO_LARGE_STRING_SIZE,
-          "%s: a string of %s bytes at offset %d, at most %d are possible",
+          "%s: a string of %s bytes at offset %d, at most %d are possible; the data is damaged",
           name,
           Long.toUnsignedString(size),
           offset,
@@ -221,7 +221,7 @@ public final class ByteReader {
       if (u8() != text.charAt(i)) {
         throw EngineException.of(
             ErrorCode.INCORRECT_DATA,
-            "%s: expected \"%s\" at offset %d",
+            "%s: expected \"%s\" at offset %d; the data is damaged",
             name,
             text.replace("\n", "\\n"),
             offset);
@@ -234,7 +234,7 @@ public final class ByteReader {
     if (at != limit) {
       throw EngineException.of(
           ErrorCode.INCORRECT_DATA,
-          "%s: %d bytes too many from offset %d",
+          "%s: %d bytes too many from offset %d; the data is damaged",
           name,
           limit - at,
           offset());

@@ -263,14 +263,15 @@ public final class Heap {
     if (!large) {
       taking(moreBytes); // a statement may have thousands of them
     } else if (!hasRoom(0, HOLDING_LEVEL)) {
-      throw full(what + ": the heap is too full for its " + totalBytes + " bytes");
+      throw full(what + ": the JVM's heap has no room for " + totalBytes + " bytes");
     }
     long all = RESERVED.addAndGet(moreBytes);
     if (large && all > ceilingBytes) {
       release(moreBytes);
       throw full(
           String.format(
-              "%s: %s bytes of heap are needed, other work holds %s, and the limit for all is %s",
+              "%s: %s bytes of heap are needed, but other work holds %s, and the limit for all"
+                  + " work is %s",
               what, totalBytes, all - totalBytes, ceilingBytes));
     }
     caches().forEach(Cache::shrink);

@@ -115,7 +115,7 @@ public final class VarUInt {
             offset)
         : EngineException.of(
             ErrorCode.INCORRECT_DATA,
-            "%s: the variable-length number at offset %d exceeds 64 bits",
+            "%s: the variable-length number at offset %d exceeds 64 bits; the data is damaged",
             name,
             offset);
   }

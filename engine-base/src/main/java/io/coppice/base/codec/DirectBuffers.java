@@ -67,7 +67,8 @@ public final class DirectBuffers {
       throw new EngineException(
           ErrorCode.CANNOT_ALLOCATE_MEMORY,
           String.format(
-              "%s: no %s bytes of direct memory are left; allow more with -XX:MaxDirectMemorySize",
+              "%s: there is not enough direct memory for %s bytes; allow more with"
+                  + " -XX:MaxDirectMemorySize",
               what, sizeBytes),
           e);
     }

@@ -257,7 +257,7 @@ public final class Cancellation {
     if (limit.isPresent() && limit.get().leftNanos() == 0) {
       throw EngineException.of(
           ErrorCode.TIMEOUT_EXCEEDED,
-          "the statement has taken more than max_execution_time, %d ms%s",
+          "the statement has taken longer than max_execution_time = %d ms%s",
           limit.orElseThrow().length().toMillis(),
           more);
     }

@@ -64,8 +64,9 @@ public final class FarmHash {
     if (size >= 512) {
       throw EngineException.of(
           ErrorCode.SUPPORT_IS_DISABLED,
-          "farmHash64 of a string of %d bytes: ClickHouse's value depends on its build from 512"
-              + " bytes on; shard by another function, cityHash64 for example",
+          "farmHash64 of a string of %d bytes: from 512 bytes on, ClickHouse's result"
+              + " depends on how it was compiled, so it cannot be matched; shard by another"
+              + " function, cityHash64 for example",
           size);
     }
     return size <= 256 ? upTo256(base, at, size) : longHash(base, at, size);

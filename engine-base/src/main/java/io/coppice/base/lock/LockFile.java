@@ -221,7 +221,8 @@ public final class LockFile implements Closeable, LocalDisk.Fence {
 
   private static void refuse(Optional<String> lost) throws IOException {
     if (lost.isPresent()) {
-      throw new IOException(lost.get() + "; nothing is written until it is opened again");
+      throw new IOException(
+          lost.get() + "; nothing is written until the data directory is opened again");
     }
   }
 

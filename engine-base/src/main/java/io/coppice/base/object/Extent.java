@@ -101,7 +101,7 @@ record Extent(String object, long offset, int sizeBytes) {
   private void fill(ReadableFile file, int at, ByteBuffer target) throws IOException {
     file.read(at, target);
     if (target.hasRemaining()) {
-      throw new IOException(path() + " is cut short");
+      throw new IOException("the object " + path() + " is shorter than expected");
     }
   }
 

@@ -169,7 +169,7 @@ final class PackedDirectory implements Closeable {
     if (!new String(in.bytes(HEAD.length()), ISO_8859_1).equals(HEAD)) {
       throw EngineException.of(
           ErrorCode.UNKNOWN_FORMAT,
-          "%s: a packed directory of a version other than 1",
+          "%s is damaged, or a newer release wrote it: expected a packed directory of version 1",
           description);
     }
     int offset = in.u32();

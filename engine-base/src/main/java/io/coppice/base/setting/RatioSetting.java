@@ -26,7 +26,7 @@ public record RatioSetting(String name, double defaultValue, double min, double 
     if (!(value >= min && value <= max)) {
       throw EngineException.of(
           ErrorCode.ARGUMENT_OUT_OF_BOUND,
-          "setting %s = %s: from %s to %s is allowed",
+          "setting %s = %s is out of range, expected %s to %s",
           name,
           value,
           min,

@@ -45,7 +45,7 @@ public record Setting(String name, long defaultValue, Unit unit, long min, long 
     if (value < min || value > max) {
       throw EngineException.of(
           ErrorCode.ARGUMENT_OUT_OF_BOUND,
-          "setting %s = %d: from %d to %d is allowed",
+          "setting %s = %d is out of range, expected %d to %d",
           name,
           value,
           min,

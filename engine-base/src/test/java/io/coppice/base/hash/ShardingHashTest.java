@@ -147,7 +147,7 @@ class ShardingHashTest {
         if (names[c].equals("farmHash64") && bytes.length >= 512) {
           assertThatThrownBy(() -> FarmHash.farmHash64(bytes, 0, bytes.length))
               .isInstanceOf(EngineException.class)
-              .hasMessageContaining("depends on its build");
+              .hasMessageContaining("depends on how it was compiled");
           continue;
         }
         assertThat(OF_BYTES.get(names[c]).apply(bytes))

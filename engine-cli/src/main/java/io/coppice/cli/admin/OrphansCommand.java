@@ -148,7 +148,10 @@ public final class OrphansCommand implements Callable<Integer> {
     if (server
         .send("", "SELECT 1 FROM system.disks WHERE is_remote AND name = " + name)
         .isBlank()) {
-      throw EngineException.of(ErrorCode.UNKNOWN_DISK, "the server has no S3 disk %s", name);
+      throw EngineException.of(
+          ErrorCode.UNKNOWN_DISK,
+          "the server has no S3 disk %s; system.disks lists the disks",
+          name);
     }
     String rows =
         server.send(

@@ -44,7 +44,10 @@ record RemoteBackup(URI url, String user) {
       String[] row = server.send("", query).split("\t", 8);
       if (row.length < 8) {
         throw EngineException.of(
-            ErrorCode.ABORTED, "the server has restarted, and no longer knows operation %s", id);
+            ErrorCode.ABORTED,
+            "the server has restarted, and no longer knows operation %s; check whether the"
+                + " backup or restore is complete, and run it again if not",
+            id);
       }
       long[] numbers = Stream.of(row).skip(1).limit(6).mapToLong(Long::parseLong).toArray();
       listener.progress(numbers[0], statement.restore() ? numbers[2] : numbers[4]);

@@ -181,7 +181,8 @@ public final class SpoolCommand {
         writer = BatchWriter.open(format, shell.out(), schema, ZoneOffset.UTC, allocator);
       } else if (!schema.equals(block.getSchema())) {
         throw new EngineException(
-            ErrorCode.INCOMPATIBLE_COLUMNS, "the files have different columns; print them apart");
+            ErrorCode.INCOMPATIBLE_COLUMNS,
+            "the files have different columns; print each with its own command");
       }
       writer.write(block);
     }
@@ -208,7 +209,10 @@ public final class SpoolCommand {
       Path real = path.toRealPath();
       boolean one = Files.isRegularFile(real);
       if (one && !real.getParent().endsWith(SpoolDirectory.BROKEN)) {
-        throw EngineException.of(ErrorCode.BAD_ARGUMENTS, "%s is not in a directory broken/", path);
+        throw EngineException.of(
+            ErrorCode.BAD_ARGUMENTS,
+            "%s is not in a directory broken/; this command takes only undeliverable files",
+            path);
       }
       for (SpoolPaths.Found found : SpoolPaths.find(one ? real.getParent().getParent() : real)) {
         SpoolDirectory directory = found.open();

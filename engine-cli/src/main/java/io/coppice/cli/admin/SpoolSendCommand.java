@@ -118,7 +118,8 @@ public final class SpoolSendCommand implements Callable<Integer> {
     if (given.isPresent() && all.size() > 1) {
       throw new ParameterException(
           spec.commandLine(),
-          "--to takes one spool directory, and %s holds %s with files".formatted(path, all.size()));
+          "--to takes one spool directory, but %s holds %s with files; name one of them"
+              .formatted(path, all.size()));
     }
     DistributionConfig servers =
         config == null
@@ -181,7 +182,9 @@ public final class SpoolSendCommand implements Callable<Integer> {
       DistributionConfig servers, SpoolDirectory directory, BufferAllocator allocator) {
     if (config == null) {
       throw new EngineException(
-          ErrorCode.BAD_ARGUMENTS, "the directory's name has no address; give --config or --to");
+          ErrorCode.BAD_ARGUMENTS,
+          "the name of the spool directory does not say where to send its files; give"
+              + " --config or --to");
     }
     if (cluster != null) {
       return servers.clusters().require(cluster);
@@ -197,7 +200,8 @@ public final class SpoolSendCommand implements Callable<Integer> {
           .orElseThrow(
               () ->
                   new EngineException(
-                      ErrorCode.BAD_ARGUMENTS, "the files name no cluster; give --cluster"));
+                      ErrorCode.BAD_ARGUMENTS,
+                      "the spool files do not name their cluster; give --cluster"));
     } catch (IOException e) {
       throw new EngineException(ErrorCode.CANNOT_READ_FROM_FILE_DESCRIPTOR, e.toString(), e);
     }

@@ -51,7 +51,10 @@ public final class StatusCommand implements Callable<Integer> {
       return UNKNOWN;
     }
     if (report.path("server").isEmpty()) {
-      shell.error(url + " has not answered with the status of a Coppice server");
+      shell.error(
+          url
+              + " has not answered with the status of a Coppice server; check that the URL names"
+              + " its HTTP port");
       return UNKNOWN;
     }
     int status = 0;

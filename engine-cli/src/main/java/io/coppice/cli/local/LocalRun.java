@@ -127,7 +127,11 @@ public final class LocalRun {
       } catch (EngineException e) {
         if (options.path == null) {
           status =
-              ScriptRunner.failed(shell, e.within("unsent rows are lost, as there is no --path"));
+              ScriptRunner.failed(
+                  shell,
+                  e.within(
+                      "rows that Distributed tables have not sent are lost, because without --path the"
+                          + " data directory is temporary"));
         } else {
           shell.note("unsent rows stay in the spool: " + e.getMessage());
         }
@@ -154,7 +158,9 @@ public final class LocalRun {
             .noneMatch(key -> has(config, key))) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "local takes --config only for replicated and Distributed tables, disks and backups, and %s has no zookeeper, remote_servers, storage_configuration, backups or s3; add one or leave the option out",
+          "coppice local uses --config only for replicated and Distributed tables, disks"
+              + " and backups, but %s has none of the sections zookeeper, remote_servers,"
+              + " storage_configuration, backups and s3; add one or leave the option out",
           replica.config);
     }
     return config;

@@ -71,7 +71,8 @@ public final class S3Options {
       return config;
     }
     if (endpoint == null) {
-      throw new EngineException(ErrorCode.BAD_ARGUMENTS, "the keys of S3 need --s3-endpoint");
+      throw new EngineException(
+          ErrorCode.BAD_ARGUMENTS, "S3 keys were given without an endpoint; add --s3-endpoint");
     }
     ServerConfig disk =
         config
@@ -79,7 +80,9 @@ public final class S3Options {
             .with(KEY + "endpoint", endpoint + (endpoint.endsWith("/") ? "" : "/") + folder);
     if (provider != null) {
       if (accessKey != null || secretKey != null || keysFile != null) {
-        throw new EngineException(ErrorCode.BAD_ARGUMENTS, "give either keys or --s3-credentials");
+        throw new EngineException(
+            ErrorCode.BAD_ARGUMENTS,
+            "S3 keys and --s3-credentials exclude each other; give one of them");
       }
       return disk.with(KEY + "credentials_provider", provider);
     }
@@ -94,7 +97,8 @@ public final class S3Options {
     if (keysFile != null) {
       if (accessKey != null || secretKey != null) {
         throw new EngineException(
-            ErrorCode.BAD_ARGUMENTS, "give the keys either as options or in --s3-keys-file");
+            ErrorCode.BAD_ARGUMENTS,
+            "the S3 keys are given twice; give them either as options or in --s3-keys-file");
       }
       try (InputStream in = Files.newInputStream(keysFile)) {
         List<String> lines =

@@ -54,7 +54,8 @@ public final class PictureCommand implements Callable<Integer> {
   @Override
   public Integer call() throws Exception {
     if (!Files.isDirectory(directory)) {
-      throw EngineException.of(ErrorCode.FILE_DOESNT_EXIST, "no directory: %s", directory);
+      throw EngineException.of(
+          ErrorCode.FILE_DOESNT_EXIST, "the directory %s does not exist", directory);
     }
     List<PartsPicture.Drawn> parts = table == null ? ofDirectory() : ofTable();
     String name = table == null ? directory.toAbsolutePath().getFileName().toString() : table;

@@ -83,7 +83,8 @@ public final class LocalCluster implements AutoCloseable {
       if (hasTables(beyond)) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
-            "%s belongs to a larger cluster; give its --shards and --replicas, or another --path",
+            "the directory %s belongs to a larger cluster than --shards and --replicas"
+                + " describe; give that cluster's numbers, or another --path",
             beyond);
       }
     }

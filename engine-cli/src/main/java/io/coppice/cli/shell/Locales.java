@@ -14,7 +14,7 @@ import java.util.Locale;
  * sets a UTF-8 locale. Stateless.
  */
 public final class Locales {
-  private static final String ADVICE = "set a locale with UTF-8, as by LC_ALL=C.UTF-8";
+  private static final String ADVICE = "set a locale with UTF-8, for example with LC_ALL=C.UTF-8";
 
   private Locales() {}
 

@@ -45,6 +45,6 @@ class S3OptionsTest {
     options.provider = "profile";
     assertThat(endpoint().credentials()).contains(new S3Credentials.Profile("", ""));
     options.accessKey = "g";
-    assertThatThrownBy(this::endpoint).hasMessageContaining("either keys or --s3-credentials");
+    assertThatThrownBy(this::endpoint).hasMessageContaining("exclude each other");
   }
 }

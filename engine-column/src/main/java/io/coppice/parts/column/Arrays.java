@@ -172,7 +172,8 @@ final class Arrays extends Encoding {
   private EngineException tooLarge(Source source, long size, long end) {
     return EngineException.of(
         ErrorCode.TOO_LARGE_ARRAY_SIZE,
-        "%s: an array of %s elements behind %d others in one batch, at most %d fit",
+        "%s: an array of %s elements follows %d others in one batch, but at most %d fit;"
+            + " read fewer rows at once",
         source.place(),
         Long.toUnsignedString(size),
         end,

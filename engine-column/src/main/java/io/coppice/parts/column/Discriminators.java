@@ -174,7 +174,8 @@ final class Discriminators {
     Source source = sources.at(prefix);
     long mode = source.readLong();
     if (mode != 0 && mode != 1) {
-      throw Encodings.incorrect(source, "mode %d of discriminators is not known", mode);
+      throw Encodings.incorrect(
+          source, "a Variant column has the unknown discriminator mode %d", mode);
     }
     runs = mode == 1;
   }
@@ -217,7 +218,8 @@ final class Discriminators {
     runLeft = runs ? source.readCount(Integer.MAX_VALUE, "rows of discriminators") : wanted;
     int format = runs ? source.readByte() : 0;
     if (format > 1) {
-      throw Encodings.incorrect(source, "format %d of discriminators is not known", format);
+      throw Encodings.incorrect(
+          source, "a Variant column has the unknown discriminator format %d", format);
     }
     runIndex = format == 0 ? -1 : source.readByte();
   }
@@ -253,7 +255,11 @@ final class Discriminators {
 
   private int checked(Source source, int index) {
     if (index < 0 || index >= memberCount) {
-      throw Encodings.incorrect(source, "discriminator %d of %d types", index, memberCount);
+      throw Encodings.incorrect(
+          source,
+          "a Variant column has the discriminator %d, but only %d types",
+          index,
+          memberCount);
     }
     return index;
   }

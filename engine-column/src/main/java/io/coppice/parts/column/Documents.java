@@ -313,7 +313,7 @@ final class Documents extends Encoding {
             () ->
                 EngineException.of(
                     ErrorCode.NOT_IMPLEMENTED,
-                    "a JSON column comes as text, which is not read here"));
+                    "a JSON column is serialized as text, which is not supported here"));
   }
 
   @Override

@@ -59,7 +59,8 @@ record DynamicStructure(Version version, List<ValueType> types) {
   static DynamicStructure read(Source source) throws IOException {
     long code = source.readLong();
     if (code < 1 || code > 4) {
-      throw Encodings.incorrect(source, "version %d of a Dynamic is not known", code);
+      throw Encodings.incorrect(
+          source, "a Dynamic column has the unknown serialization version %d", code);
     }
     Version version =
         List.of(Version.V1, Version.V2, Version.FLATTENED, Version.V3).get((int) code - 1);

@@ -380,7 +380,7 @@ final class LowCardinality extends Encoding {
         if (positions[i] < 0 || positions[i] >= keyCount) {
           throw EngineException.of(
               ErrorCode.CORRUPTED_DATA,
-              "%s: index %d into a dictionary of %d keys",
+              "%s: a LowCardinality column has the index %d, but its dictionary has only %d keys",
               source.place(),
               positions[i],
               keyCount);

@@ -46,7 +46,8 @@ record ObjectStructure(Version version, List<String> paths, Shared shared, int b
   static ObjectStructure read(Source source) throws IOException {
     long code = source.readLong();
     if (code < 0 || code >= BY_CODE.size()) {
-      throw Encodings.incorrect(source, "version %d of a JSON is not known", code);
+      throw Encodings.incorrect(
+          source, "a JSON column has the unknown serialization version %d", code);
     }
     Version version = BY_CODE.get((int) code);
     if (version == Version.V1) {
@@ -63,7 +64,11 @@ record ObjectStructure(Version version, List<String> paths, Shared shared, int b
         || form >= Shared.values().length
         || buckets < 1
         || buckets > SemiStructuredSettings.MOST_BUCKETS) {
-      throw Encodings.incorrect(source, "shared data of form %d in %d buckets", form, buckets);
+      throw Encodings.incorrect(
+          source,
+          "a JSON column has shared data of the unsupported form %d in %d buckets",
+          form,
+          buckets);
     }
     return new ObjectStructure(version, paths, Shared.values()[(int) form], (int) buckets);
   }

@@ -253,7 +253,10 @@ final class SharedColumns extends SharedData {
   private static void checkWhole(int rows, int chunkRows) {
     if (rows != chunkRows) {
       throw EngineException.of(
-          ErrorCode.INCORRECT_DATA, "the shared data of %d rows has %d rows", rows, chunkRows);
+          ErrorCode.INCORRECT_DATA,
+          "the shared data of a JSON column has %d rows, expected %d",
+          chunkRows,
+          rows);
     }
   }
 

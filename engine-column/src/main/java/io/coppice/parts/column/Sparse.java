@@ -135,7 +135,7 @@ final class Sparse extends Encoding {
       if (group < 0 || (group & ~END_OF_GRANULE) > Integer.MAX_VALUE) {
         throw EngineException.of(
             ErrorCode.CORRUPTED_DATA,
-            "%s: a run of %s defaults in a sparse column",
+            "%s: a sparse column has an impossible run of %s default values",
             source.place(),
             Long.toUnsignedString(group & ~END_OF_GRANULE));
       }

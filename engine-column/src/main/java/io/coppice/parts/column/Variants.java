@@ -187,7 +187,7 @@ final class Variants extends TaggedEncoding {
     if (shared < 0) {
       throw EngineException.of(
           ErrorCode.INCORRECT_DATA,
-          "a value of %s is of no member of its Variant",
+          "a value of %s matches no type of its Variant",
           new ValueTypes().at(bytes, from, to));
     }
     return shared;

@@ -60,7 +60,9 @@ public final class ArrowCompression implements CompressionCodec.Factory {
     long size = compressed.getLong(0);
     if (size < 0 || size > Integer.MAX_VALUE - 16) {
       throw EngineException.of(
-          ErrorCode.INCORRECT_DATA, "an Arrow buffer claims %d bytes uncompressed", size);
+          ErrorCode.INCORRECT_DATA,
+          "an Arrow buffer claims %d bytes uncompressed, which is impossible; the data is damaged",
+          size);
     }
     return (int) size;
   }

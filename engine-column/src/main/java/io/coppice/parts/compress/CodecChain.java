@@ -96,7 +96,7 @@ public record CodecChain(List<Codec> codecs) {
     if (codecs.size() > Decompressor.CODEC_COUNT_LIMIT) {
       throw EngineException.of(
           ErrorCode.ILLEGAL_CODEC_PARAMETER,
-          "%s: %d codecs, at most %d",
+          "%s has %d codecs, but at most %d are allowed",
           text,
           codecs.size(),
           Decompressor.CODEC_COUNT_LIMIT);
@@ -182,7 +182,7 @@ public record CodecChain(List<Codec> codecs) {
                 () ->
                     EngineException.of(
                         ErrorCode.ILLEGAL_SYNTAX_FOR_CODEC_TYPE,
-                        "codec T64 does not know type %s",
+                        "codec T64 does not support type %s; choose another codec",
                         type.orElseThrow().text()));
     return new Codec.T64(found, byBits);
   }
@@ -218,14 +218,14 @@ public record CodecChain(List<Codec> codecs) {
         () ->
             EngineException.of(
                 ErrorCode.ILLEGAL_CODEC_PARAMETER,
-                "codec %s without a column needs its width as parameter",
+                "codec %s without a column needs the width of the values as a parameter",
                 call.name()));
   }
 
   private static EngineException unfit(CodecText call, Optional<DataType> type, String fit) {
     return EngineException.of(
         ErrorCode.BAD_ARGUMENTS,
-        "codec %s does not fit type %s, only %s",
+        "codec %s does not fit type %s; it is only for %s",
         call.name(),
         type.map(DataType::text).orElse("?"),
         fit);

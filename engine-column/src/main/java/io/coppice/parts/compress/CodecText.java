@@ -21,7 +21,9 @@ record CodecText(String name, List<String> arguments) {
   static List<CodecText> parse(String text) {
     if (text.length() > LENGTH_LIMIT) {
       throw EngineException.of(
-          ErrorCode.ILLEGAL_SYNTAX_FOR_CODEC_TYPE, "a codec text of %d characters", text.length());
+          ErrorCode.ILLEGAL_SYNTAX_FOR_CODEC_TYPE,
+          "the text of a codec is too long: %d characters",
+          text.length());
     }
     return new Reader(text).all();
   }
@@ -30,7 +32,7 @@ record CodecText(String name, List<String> arguments) {
     if (arguments.size() > count) {
       throw EngineException.of(
           ErrorCode.ILLEGAL_SYNTAX_FOR_CODEC_TYPE,
-          "codec %s: %d parameters, at most %d",
+          "codec %s has %d parameters, expected at most %d",
           name,
           arguments.size(),
           count);

@@ -62,7 +62,7 @@ public final class DirectBytes implements AutoCloseable {
       if (needed > LIMIT_BYTES) {
         throw EngineException.of(
             ErrorCode.CANNOT_ALLOCATE_MEMORY,
-            "growing a buffer to %d bytes, at most %d",
+            "a buffer would need %d bytes, but the limit is %d",
             needed,
             LIMIT_BYTES);
       }

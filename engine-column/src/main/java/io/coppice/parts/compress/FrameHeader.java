@@ -57,7 +57,7 @@ public record FrameHeader(int methodByte, int frameSizeBytes, int uncompressedSi
     if (remainingBytes < SIZE_BYTES) {
       throw EngineException.of(
           ErrorCode.CANNOT_READ_ALL_DATA,
-          "%s: the frame at %d has %d bytes, expected at least %d",
+          "%s: the frame at %d has %d bytes, expected at least %d; the data is cut short",
           file,
           offset,
           remainingBytes,
@@ -69,7 +69,8 @@ public record FrameHeader(int methodByte, int frameSizeBytes, int uncompressedSi
     if (compressed > LIMIT_BYTES || uncompressed > LIMIT_BYTES) {
       throw EngineException.of(
           ErrorCode.TOO_LARGE_SIZE_COMPRESSED,
-          "%s: the frame at %d claims %d bytes, uncompressed %d; at most %d are possible",
+          "%s: the frame at %d claims %d bytes, uncompressed %d; at most %d are possible;"
+              + " the data is damaged",
           file,
           offset,
           compressed,
@@ -79,7 +80,7 @@ public record FrameHeader(int methodByte, int frameSizeBytes, int uncompressedSi
     if (compressed < LAYER_HEADER_BYTES) {
       throw EngineException.of(
           ErrorCode.CORRUPTED_DATA,
-          "%s: the frame at %d claims %d bytes, expected at least %d",
+          "%s: the frame at %d claims %d bytes, expected at least %d; the data is damaged",
           file,
           offset,
           compressed,
@@ -88,7 +89,7 @@ public record FrameHeader(int methodByte, int frameSizeBytes, int uncompressedSi
     if (CHECKSUM_BYTES + compressed > remainingBytes) {
       throw EngineException.of(
           ErrorCode.CANNOT_READ_ALL_DATA,
-          "%s: the frame at %d claims %d bytes, but the file ends after %d",
+          "%s: the frame at %d claims %d bytes, but the file ends after %d; the data is cut short",
           file,
           offset,
           CHECKSUM_BYTES + compressed,
@@ -109,7 +110,8 @@ public record FrameHeader(int methodByte, int frameSizeBytes, int uncompressedSi
     if (slot.low() != low || slot.high() != high) {
       throw EngineException.of(
           ErrorCode.CHECKSUM_DOESNT_MATCH,
-          "%s: the frame at %d (%d bytes, %s) has checksum %s, expected %016x%016x",
+          "%s: the frame at %d (%d bytes, %s) has checksum %s, expected %016x%016x; the"
+              + " data is damaged",
           file,
           offset,
           frameSizeBytes,

@@ -117,7 +117,8 @@ final class GorillaBody {
         headBits = 3 + 2 * leadingBits;
         if (length == 0 || trailing < 0) {
           throw Body.refusal(
-              "Gorilla: a window of %d bits after %d in a value of %d",
+              "damaged Gorilla data: a window of %d bits after %d leading bits does not fit a"
+                  + " value of %d bits",
               length, leading, 8 * widthBytes);
         }
       } else if (length == 0 && word < 0) {

@@ -149,7 +149,7 @@ final class NativePages {
     Objects.checkFromIndexSize(at, count, from.length);
     Objects.checkFromIndexSize(0, size, to.length);
     if (count == 0 || SnappyDecompressor.getUncompressedLength(from, at) != size) {
-      throw new IOException("a page of Snappy of another size than " + size);
+      throw new IOException("a Snappy page does not have the expected size " + size);
     }
     return SNAPPY_BYTES.addAndGet(size) >= MIN_NATIVE_SNAPPY_BYTES && NativeSnappy.WORKS
         ? uncompressSnappy(from, at, count, to, size)

@@ -40,7 +40,9 @@ public enum PageCompression {
   public byte[] compress(byte[] plain) throws IOException {
     return switch (this) {
       case NONE -> plain;
-      case LZ4_HADOOP, BROTLI -> throw new IOException(this + " is read, not written");
+      case LZ4_HADOOP, BROTLI ->
+          throw new IOException(
+              "the compression " + this + " can be read, but not written; choose another");
       case SNAPPY -> {
         SnappyCompressor snappy = new SnappyCompressor();
         byte[] to = Heap.bytes(snappy.maxCompressedLength(plain.length));
@@ -117,7 +119,7 @@ public enum PageCompression {
       throw new IOException("a page of " + this + " is damaged: " + e.getMessage(), e);
     }
     if (made != size) {
-      throw new IOException("a page of " + made + " bytes, expected " + size);
+      throw new IOException("a page decompresses to " + made + " bytes, expected " + size);
     }
   }
 }

@@ -324,6 +324,8 @@ public final class BinaryTypes {
 
   private static EngineException unknown(int code) {
     return EngineException.of(
-        ErrorCode.UNKNOWN_TYPE, "a value has a type that is not known; its code begins %02x", code);
+        ErrorCode.UNKNOWN_TYPE,
+        "a value has an unknown type, whose binary code begins with %02x",
+        code);
   }
 }

@@ -188,7 +188,7 @@ public record ChecksumsFile(SortedMap<String, Entry> files) {
     if (size < 0 || contentSize < 0) {
       throw EngineException.of(
           ErrorCode.INCORRECT_DATA,
-          "%s: %s has %s bytes, uncompressed %s",
+          "%s: the sizes of %s are impossible: %s bytes, uncompressed %s",
           name,
           file,
           Long.toUnsignedString(size),

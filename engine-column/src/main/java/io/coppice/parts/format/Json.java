@@ -45,12 +45,12 @@ final class Json {
       throw new EngineException(
           ErrorCode.CORRUPTED_DATA,
           String.format(
-              "%s: not the JSON it should be, at byte %s: %s",
+              "%s: invalid JSON at byte %s: %s",
               file, from + Math.max(0, e.getLocation().getByteOffset()), e.getOriginalMessage()),
           e);
     } catch (IOException e) {
       throw new EngineException(
-          ErrorCode.CORRUPTED_DATA, file + ": not the JSON it should be: " + e.getMessage(), e);
+          ErrorCode.CORRUPTED_DATA, file + ": invalid JSON: " + e.getMessage(), e);
     }
   }
 

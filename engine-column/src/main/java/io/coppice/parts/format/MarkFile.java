@@ -80,7 +80,7 @@ public final class MarkFile {
     if (plain.length % entryBytes != 0) {
       throw EngineException.of(
           ErrorCode.CANNOT_READ_ALL_DATA,
-          "%s: %d bytes are not whole marks of %d bytes",
+          "%s: %d bytes are not whole marks of %d bytes; the file is damaged",
           name,
           plain.length,
           entryBytes);
@@ -117,7 +117,7 @@ public final class MarkFile {
         if (rows < 0 || rows > Integer.MAX_VALUE || (rows == 0 && mark + 1 < markCount)) {
           throw EngineException.of(
               ErrorCode.CORRUPTED_DATA,
-              "%s: mark %d of %d says that its granule has %s rows",
+              "%s: mark %d of %d says that its granule has %s rows; the file is damaged",
               name,
               mark,
               markCount,

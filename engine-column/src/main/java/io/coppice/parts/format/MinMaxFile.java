@@ -56,7 +56,7 @@ public final class MinMaxFile {
     if (rowCount != 2 || !in.atEnd()) {
       throw EngineException.of(
           ErrorCode.CORRUPTED_DATA,
-          "%s: %d bytes, of which %d values of type %s take %d",
+          "%s is damaged: it has %d bytes, but %d values of type %s take %d",
           name,
           bytes.length,
           rowCount,

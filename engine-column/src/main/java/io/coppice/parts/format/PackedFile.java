@@ -72,7 +72,7 @@ public record PackedFile(int version, List<Entry> entries) {
     if (count < 0 || count > in.remaining() / shortest) {
       throw EngineException.of(
           ErrorCode.INCORRECT_DATA,
-          "%s: %s files in %d bytes",
+          "%s is damaged: it claims %s files in %d bytes",
           name,
           Long.toUnsignedString(count),
           in.remaining());
@@ -92,7 +92,7 @@ public record PackedFile(int version, List<Entry> entries) {
       if (place.offset() != in.offset() || place.size() < 0 || place.size() > in.remaining()) {
         throw EngineException.of(
             ErrorCode.INCORRECT_DATA,
-            "%s: %s at %d with %d bytes, expected it at %d with at most %d",
+            "%s: %s at %d with %d bytes, expected it at %d with at most %d; the file is damaged",
             name,
             place.name(),
             place.offset(),

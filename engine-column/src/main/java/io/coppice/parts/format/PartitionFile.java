@@ -38,7 +38,7 @@ public final class PartitionFile {
     if (rowCount != 1 || !in.atEnd()) {
       throw EngineException.of(
           ErrorCode.CORRUPTED_DATA,
-          "%s: %d bytes, of which the partition key takes %d",
+          "%s is damaged: it has %d bytes, but the partition key takes %d",
           name,
           bytes.length,
           in.offset());

@@ -58,7 +58,7 @@ public final class PrimaryIndexFile {
     if (rowCount != markCount || !in.atEnd()) {
       throw EngineException.of(
           ErrorCode.CORRUPTED_DATA,
-          "%s: %d keys, then %d bytes left, expected %d keys as there are marks",
+          "%s is damaged: it has %d keys and %d further bytes, expected %d keys, one for each mark",
           name,
           rowCount,
           in.remaining(),

@@ -120,7 +120,9 @@ public abstract class SingleValue {
 
   private static EngineException unsupported(DataType type) {
     return EngineException.of(
-        ErrorCode.NOT_IMPLEMENTED, "single values of type %s are not supported", type.text());
+        ErrorCode.NOT_IMPLEMENTED,
+        "a key or a minmax index cannot store values of type %s; use another column there",
+        type.text());
   }
 
   /**

@@ -63,7 +63,7 @@ public record SourcePartsFile(List<Source> sources) {
     if (count < 0 || count > in.remaining() / SHORTEST_SOURCE) {
       throw EngineException.of(
           ErrorCode.INCORRECT_DATA,
-          "%s: %s parts in %d bytes",
+          "%s is damaged: it claims %s parts in %d bytes",
           name,
           Long.toUnsignedString(count),
           in.remaining());

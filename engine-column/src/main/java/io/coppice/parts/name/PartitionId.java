@@ -130,7 +130,7 @@ public final class PartitionId {
       case AGGREGATE, OPAQUE, VARIANT, DYNAMIC, JSON ->
           throw EngineException.of(
               ErrorCode.NOT_IMPLEMENTED,
-              "a partition key of type %s is not supported",
+              "a partition key of type %s is not supported; convert it in PARTITION BY",
               type.text());
     };
   }

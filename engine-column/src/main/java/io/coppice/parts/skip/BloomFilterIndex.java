@@ -198,7 +198,7 @@ final class BloomFilterIndex extends SkipIndex {
   public void requireTakesRows() {
     for (DataType type : types()) {
       if (elementType(type) == PlainType.BFLOAT16 || arrayOfNullable(type)) {
-        throw bad(name(), "of type bloom_filter: " + type.text() + " is not hashed");
+        throw bad(name(), "of type bloom_filter does not support the type " + type.text());
       }
     }
   }
@@ -251,7 +251,10 @@ final class BloomFilterIndex extends SkipIndex {
     private void refuseArraysOfNullable(DataType type, boolean rows) {
       if (rows && arrayOfNullable(type)) {
         throw bad(
-            name(), "of type bloom_filter: " + type.text() + " is not hashed; drop it to insert");
+            name(),
+            "of type bloom_filter does not support the type "
+                + type.text()
+                + "; drop the index to insert");
       }
     }
 
@@ -259,7 +262,9 @@ final class BloomFilterIndex extends SkipIndex {
         Hashes into, DataType type, ValueOrder order, FieldVector vector, int from, int to) {
       if (type == PlainType.BFLOAT16 && from < to) {
         // 26.7 lets such an index be, and parts have it that have nothing to hash
-        throw bad(name(), "of type bloom_filter: BFloat16 is not hashed; drop the index to insert");
+        throw bad(
+            name(),
+            "of type bloom_filter does not support the type BFloat16; drop the index to insert");
       }
       for (int row = from; row < to; row++) {
         into.add(hash(type, order, vector, row));
@@ -318,7 +323,7 @@ final class BloomFilterIndex extends SkipIndex {
     if (count < 0 || count > most) {
       throw EngineException.of(
           ErrorCode.INCORRECT_DATA,
-          "%s: a filter of %s values in %d bytes",
+          "%s is damaged: it claims a filter of %s values in %d bytes",
           in.name(),
           Long.toUnsignedString(count),
           in.remaining());

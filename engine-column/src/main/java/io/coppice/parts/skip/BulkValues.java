@@ -67,7 +67,7 @@ final class BulkValues {
       if (version != 1) {
         throw EngineException.of(
             ErrorCode.INCORRECT_DATA,
-            "%s: a dictionary of version %d before offset %d, expected 1",
+            "%s: a dictionary of version %d before offset %d, expected 1; the file is damaged",
             in.name(),
             version,
             in.offset());
@@ -202,7 +202,7 @@ final class BulkValues {
     if (!known || keyCount <= 0 || keyCount > in.remaining()) {
       throw EngineException.of(
           ErrorCode.INCORRECT_DATA,
-          "%s: a dictionary with flags %x and %s keys before offset %d",
+          "%s: a dictionary with flags %x and %s keys before offset %d; the file is damaged",
           in.name(),
           flags,
           Long.toUnsignedString(keyCount),
@@ -222,7 +222,7 @@ final class BulkValues {
       if (rowCount != count || index < 0 || index >= keyCount) {
         throw EngineException.of(
             ErrorCode.INCORRECT_DATA,
-            "%s: index %d of %d keys in row %d of %d",
+            "%s: index %d of %d keys in row %d of %d; the file is damaged",
             in.name(),
             index,
             keyCount,
@@ -307,7 +307,7 @@ final class BulkValues {
       if (end < before || end > in.remaining()) {
         throw EngineException.of(
             ErrorCode.INCORRECT_DATA,
-            "%s: an array that ends at element %s after %d",
+            "%s: an array that ends at element %s after %d; the file is damaged",
             in.name(),
             Long.toUnsignedString(end),
             before);

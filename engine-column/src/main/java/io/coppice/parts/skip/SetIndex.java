@@ -104,7 +104,7 @@ final class SetIndex extends SkipIndex {
     if (count < 0 || count > in.remaining()) {
       throw EngineException.of(
           ErrorCode.INCORRECT_DATA,
-          "%s: a set of %s values in %d bytes",
+          "%s is damaged: it claims a set of %s values in %d bytes",
           in.name(),
           Long.toUnsignedString(count),
           in.remaining());

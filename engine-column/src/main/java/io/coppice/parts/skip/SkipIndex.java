@@ -132,7 +132,8 @@ public abstract class SkipIndex {
       case OTHER ->
           throw EngineException.of(
               ErrorCode.NOT_IMPLEMENTED,
-              "index %s is of type %s, which is not supported: parts can be read, not built",
+              "index %s is of type %s, which is not supported: the table can be read, but not"
+                  + " written; drop the index to insert",
               name,
               kind);
     };

@@ -106,7 +106,8 @@ public abstract class StateLayout {
     if (end < to) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "a state of an aggregate function ends %d bytes before its text does",
+          "a state of an aggregate function ends %d bytes before its text does; the text"
+              + " is not a single state",
           to - end);
     }
   }
@@ -138,7 +139,8 @@ public abstract class StateLayout {
       if (count > end - at) {
         throw EngineException.of(
             ErrorCode.CANNOT_READ_ALL_DATA,
-            "a state of an aggregate function: %d bytes more are expected, there are %d",
+            "a state of an aggregate function: %d bytes more are expected, there are %d; the"
+                + " state is cut short",
             count,
             end - at);
       }
@@ -225,7 +227,7 @@ public abstract class StateLayout {
     if (count < 0 || count > Integer.MAX_VALUE) {
       throw EngineException.of(
           ErrorCode.TOO_LARGE_ARRAY_SIZE,
-          "a state of an aggregate function with %s elements",
+          "a state of an aggregate function claims an impossible %s elements",
           Long.toUnsignedString(count));
     }
     if (size > 0) {

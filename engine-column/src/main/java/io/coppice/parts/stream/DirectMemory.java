@@ -49,9 +49,8 @@ public final class DirectMemory {
     return new EngineException(
         ErrorCode.MEMORY_LIMIT_EXCEEDED,
         String.format(
-            "%s: more memory is needed than the allocator allows; raise its limit, which is"
-                + " max_memory_usage or max_memory_usage_for_user for a statement, or take fewer"
-                + " rows at once: %s",
+            "%s: the memory limit is reached; raise it (for a statement it is"
+                + " max_memory_usage or max_memory_usage_for_user), or process fewer rows at once: %s",
             what, firstLine(arrows)),
         arrows);
   }

@@ -32,7 +32,8 @@ public abstract class Source implements AutoCloseable {
    * Only a file of frames can.
    */
   public void seek(long offset, long inFrame) {
-    throw EngineException.of(ErrorCode.INCORRECT_DATA, "%s: a mark is outside a part", place());
+    throw EngineException.of(
+        ErrorCode.INCORRECT_DATA, "%s: a mark is outside a part; the part is damaged", place());
   }
 
   /** Reads {@code sizeBytes} bytes to {@code to}. */
@@ -162,7 +163,9 @@ public abstract class Source implements AutoCloseable {
       }
     }
     throw EngineException.of(
-        ErrorCode.CORRUPTED_DATA, "%s: a number of more than 64 bits", place());
+        ErrorCode.CORRUPTED_DATA,
+        "%s: a number of more than 64 bits; the data is damaged",
+        place());
   }
 
   /** Reads a count and refuses one above {@code most}, naming what was counted. */

@@ -179,8 +179,7 @@ public final class ArrowMapping {
   public static EngineException unreadable(String column, DataType type) {
     return EngineException.of(
         ErrorCode.NOT_IMPLEMENTED,
-        "column %s has type %s, whose data is not read; leave this column out, the others are"
-            + " readable",
+        "column %s has type %s, which Coppice cannot read; select only the other columns",
         column,
         type.text());
   }
@@ -189,8 +188,8 @@ public final class ArrowMapping {
   public static EngineException unwritable(String column, DataType type) {
     return EngineException.of(
         ErrorCode.NOT_IMPLEMENTED,
-        "column %s has type %s, which is not written: no part that holds it can be built. Insert"
-            + " such rows through ClickHouse, or build parts of a table without the column",
+        "column %s has type %s, which Coppice cannot write. Insert such rows through"
+            + " ClickHouse, or use a table without that column",
         column,
         type.text());
   }

@@ -47,7 +47,9 @@ public final class InnerAliases {
             return name;
           } else if (++uses > MAX_USES) {
             throw EngineException.of(
-                ErrorCode.TOO_BIG_AST, "a default uses its aliases more than %d times", MAX_USES);
+                ErrorCode.TOO_BIG_AST,
+                "a column's default uses its aliases more than %d times; simplify it",
+                MAX_USES);
           }
           Expression whole = new Expression.Parenthesized(expand(meant));
           aliases.put(name.name(), meant);

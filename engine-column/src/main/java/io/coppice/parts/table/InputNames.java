@@ -103,7 +103,7 @@ public final class InputNames {
     if (!matched.isEmpty() && Collections.disjoint(matched, new HashSet<>(columns))) {
       throw EngineException.of(
           ErrorCode.NO_SUCH_COLUMN_IN_TABLE,
-          "no name in the input is a column: found %s, expected some of %s%s",
+          "none of the input's names is a column of the table: found %s, expected some of %s%s",
           shown(matched, "'"),
           shown(columns, ""),
           hint.isEmpty() ? "" : "; " + hint);

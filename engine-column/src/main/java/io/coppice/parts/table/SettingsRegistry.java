@@ -139,7 +139,7 @@ public final class SettingsRegistry {
                 .ifPresent(
                     setting ->
                         warnings.add(
-                            "table %s has the setting %s = %s, which is not honoured. %s"
+                            "table %s has the setting %s = %s, which Coppice ignores. %s"
                                 .formatted(table, name, value.text(), setting.reason()))));
     return warnings;
   }

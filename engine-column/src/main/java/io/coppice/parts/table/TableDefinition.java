@@ -117,7 +117,9 @@ public record TableDefinition(
     DefaultCircles.refuse(name, columns);
     if (columns.stream().noneMatch(ColumnDefinition::stored)) {
       throw EngineException.of(
-          ErrorCode.EMPTY_LIST_OF_COLUMNS_PASSED, "table %s has no stored column", name);
+          ErrorCode.EMPTY_LIST_OF_COLUMNS_PASSED,
+          "table %s has no stored column; add a column that is not ALIAS or EPHEMERAL",
+          name);
     }
   }
 
@@ -147,7 +149,9 @@ public record TableDefinition(
             .orElseThrow(
                 () ->
                     EngineException.of(
-                        ErrorCode.UNKNOWN_STORAGE, "table %s names no engine", table));
+                        ErrorCode.UNKNOWN_STORAGE,
+                        "table %s names no engine; add ENGINE = MergeTree",
+                        table));
     MergingKind kind =
         MergingKind.ofEngine(engine.name())
             .orElseThrow(
@@ -363,7 +367,7 @@ public record TableDefinition(
     if (!prefix) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "table %s: PRIMARY KEY (%s) is not the start of ORDER BY (%s)",
+          "table %s: PRIMARY KEY (%s) must be a prefix of ORDER BY (%s)",
           table,
           texts(primary),
           texts(sorting));
@@ -632,7 +636,8 @@ public record TableDefinition(
       if (at < 0) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
-            "table %s has neither ORDER BY nor the old form MergeTree(date, key, granularity)",
+            "table %s has neither ORDER BY nor the old form MergeTree(date, key,"
+                + " granularity); add ORDER BY",
             table);
       }
       Expression month = Expression.FunctionCall.of("toYYYYMM", arguments.get(0));

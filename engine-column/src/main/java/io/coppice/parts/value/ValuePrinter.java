@@ -202,7 +202,9 @@ public abstract class ValuePrinter {
           new BinaryPrinter(type, style, look, "  ", BinaryPrinter.ONE_LINE);
       case OPAQUE ->
           throw EngineException.of(
-              ErrorCode.NOT_IMPLEMENTED, "values of type %s are not printed", type.text());
+              ErrorCode.NOT_IMPLEMENTED,
+              "values of type %s cannot be printed as text",
+              type.text());
     };
   }
 

@@ -97,7 +97,9 @@ final class KeeperClient extends ZooKeeper {
                 yield new OpResult.SetDataResult(stat);
               }
               default ->
-                  throw new IOException("a multi was answered with the type " + header.getType());
+                  throw new IOException(
+                      "ZooKeeper answered a multi request with the unexpected type "
+                          + header.getType());
             });
       }
     }

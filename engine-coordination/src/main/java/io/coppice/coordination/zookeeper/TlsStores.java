@@ -64,7 +64,9 @@ final class TlsStores implements AutoCloseable {
       return context;
     } catch (IOException | GeneralSecurityException e) {
       throw new EngineException(
-          ErrorCode.INVALID_CONFIG_PARAMETER, "can't use the stores for ZooKeeper: " + e, e);
+          ErrorCode.INVALID_CONFIG_PARAMETER,
+          "can't use the TLS key store or trust store for ZooKeeper: " + e,
+          e);
     }
   }
 

@@ -99,7 +99,8 @@ public final class ZooKeeperEnsemble implements Ensemble {
     if (!other.root().equals(settings.root())) {
       throw EngineException.of(
           ErrorCode.INVALID_CONFIG_PARAMETER,
-          "the root in ZooKeeper is '%s'; to change it to '%s' needs a restart",
+          "the root in ZooKeeper is '%s', and cannot be changed to '%s' while the server"
+              + " runs; restart it to apply the change",
           settings.root(),
           other.root());
     }

@@ -230,7 +230,8 @@ final class ZooKeeperSession implements Coordinator {
             Wire.reason(found.code()).orElseThrow(() -> lost(Wire.describe(found.code())));
         throw EngineException.of(
             ErrorCode.KEEPER_EXCEPTION,
-            "can't read %s from ZooKeeper at %s: %s; check the identity",
+            "can't read %s from ZooKeeper at %s: %s; check the identity in the ZooKeeper"
+                + " settings, and the znode's ACL",
             reads.get(nodes.size()).path(),
             settings,
             reason);

@@ -36,7 +36,8 @@ public final class ShardSelector {
     if (total == 0) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "all shards of cluster %s have weight 0, so none can take rows",
+          "all shards of cluster %s have weight 0, so none can take rows; give at least"
+              + " one shard a weight above 0",
           cluster.name());
     }
   }

@@ -125,7 +125,8 @@ final class DatabaseLog {
         if (data.length > session.requestLimitBytes() / 4) {
           throw EngineException.of(
               ErrorCode.BAD_ARGUMENTS,
-              "the statement has %d bytes, and the log of a database takes %d",
+              "the statement has %d bytes, but the log of a Replicated database accepts at"
+                  + " most %d; split the statement",
               data.length,
               session.requestLimitBytes() / 4);
         }
@@ -203,7 +204,7 @@ final class DatabaseLog {
     if (!Cancellation.current().await(freed, LOCK_LIMIT, attempt)) {
       throw EngineException.of(
           ErrorCode.UNFINISHED,
-          "the statement was not queued, because another replica holds %s",
+          "the statement was not queued, because another replica holds %s; try again",
           lock());
     }
     return taken.get(0);
@@ -284,7 +285,8 @@ final class DatabaseLog {
     }
     throw EngineException.of(
         ErrorCode.DATABASE_REPLICATION_FAILED,
-        "the definitions at %s change faster than they can be read",
+        "the table definitions at %s in ZooKeeper change faster than this replica can"
+            + " read them; try again when fewer DDL statements run",
         nodes.root());
   }
 

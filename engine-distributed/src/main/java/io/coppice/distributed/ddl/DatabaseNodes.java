@@ -207,7 +207,8 @@ public record DatabaseNodes(String root) {
       if (nodes.get(0).filter(node -> !node.text().startsWith(MARK)).isPresent()) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
-            "the path %s exists in ZooKeeper and is not that of a Replicated database",
+            "the path %s exists in ZooKeeper and is not that of a Replicated database;"
+                + " choose another path",
             root);
       }
       List<Op> ops = new ArrayList<>();
@@ -381,7 +382,8 @@ public record DatabaseNodes(String root) {
   private EngineException active(String name) {
     return EngineException.of(
         ErrorCode.BAD_ARGUMENTS,
-        "replica %s of the database at %s is active; run DROP DATABASE on its server",
+        "replica %s of the database at %s is active; run DROP DATABASE on its server, or"
+            + " stop that server first",
         name,
         root);
   }

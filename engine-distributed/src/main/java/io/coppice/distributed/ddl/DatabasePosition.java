@@ -40,7 +40,8 @@ record DatabasePosition(long from, long to, boolean recovering) {
     if (!text.matches()) {
       throw EngineException.of(
           ErrorCode.CORRUPTED_DATA,
-          "%s is no position in format version 1; delete it, and the replica compares its tables with ZooKeeper",
+          "%s is damaged, or a newer release wrote it: expected a position in format"
+              + " version 1. Delete the file; the replica then compares its tables with ZooKeeper",
           directory.describe(FILE));
     }
     return Optional.of(

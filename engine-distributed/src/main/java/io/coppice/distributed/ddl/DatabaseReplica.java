@@ -216,7 +216,7 @@ public final class DatabaseReplica {
             .allMatch(shard -> shard.stream().anyMatch(DatabaseNodes.Member::draining))) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "database %s has no other shard that takes rows",
+          "database %s has no other shard that takes rows; add a shard with a weight above 0 first",
           parts.database());
     }
     List<List<Op>> changes =
@@ -381,7 +381,7 @@ public final class DatabaseReplica {
     if (!reached) {
       throw EngineException.of(
           ErrorCode.TIMEOUT_EXCEEDED,
-          "this replica of database %s has run entry %d of %d after %d s%s",
+          "this replica of database %s has reached only log entry %d of %d after waiting %d s%s",
           parts.database(),
           worker.reached(),
           entry,
@@ -394,8 +394,8 @@ public final class DatabaseReplica {
     if (worker.stopped()) {
       throw EngineException.of(
           ErrorCode.DATABASE_REPLICATION_FAILED,
-          "this replica of database %s was stopped; a statement that it has queued may still take"
-              + " effect",
+          "this replica of database %s was stopped; a statement that it has queued may"
+              + " still take effect, so check before you repeat it",
           parts.database());
     }
   }
@@ -481,8 +481,9 @@ public final class DatabaseReplica {
               throw EngineException.of(
                   ErrorCode.UNFINISHED,
                   read.get(0).isEmpty()
-                      ? "%s was deleted before its outcome was read"
-                      : "%s was given up, because this replica could not run it; try again",
+                      ? "the log entry %s was deleted before its outcome was read; check whether the"
+                          + " statement has taken effect"
+                      : "the log entry %s was given up, because this replica could not run it; try again",
                   path);
             }
             return children.contains(DatabaseLog.COMMITTED)

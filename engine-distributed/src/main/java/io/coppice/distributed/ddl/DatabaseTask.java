@@ -262,7 +262,7 @@ final class DatabaseTask {
           new EngineException(
               ErrorCode.BAD_ARGUMENTS,
               "the definitions that the statement changes are too large for one request to"
-                  + " ZooKeeper"));
+                  + " ZooKeeper; change fewer tables or columns in one statement"));
       return false;
     }
     Optional<MultiResult.Refused> refused = DdlContext.refusal(session, ops);

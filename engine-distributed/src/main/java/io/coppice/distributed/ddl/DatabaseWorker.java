@@ -306,7 +306,8 @@ final class DatabaseWorker {
     sourcesOfMissingViews = Set.of();
     return EngineException.of(
         ErrorCode.DATABASE_REPLICATION_FAILED,
-        "ZooKeeper has no replica %s, so it was dropped or lost; SYSTEM RESTORE DATABASE REPLICA %s adds it again, and DROP DATABASE deletes its tables",
+        "ZooKeeper no longer has the replica %s, so it was dropped or lost. Run SYSTEM"
+            + " RESTORE DATABASE REPLICA %s to add it again, or DROP DATABASE to delete its tables",
         own,
         Identifiers.backQuoteIfNeeded(parts.database()));
   }
@@ -417,7 +418,9 @@ final class DatabaseWorker {
     reached = 0;
     return EngineException.of(
         ErrorCode.DATABASE_REPLICATION_FAILED,
-        "ZooKeeper is older than this replica, which had run entry %d and finds %d there; SYSTEM RESTORE DATABASE REPLICA %s takes the older definitions and sets newer tables aside",
+        "ZooKeeper has gone back in time, as after a restore: this replica had run log"
+            + " entry %d, but ZooKeeper says %d. Run SYSTEM RESTORE DATABASE REPLICA %s, which"
+            + " adopts the older definitions and sets newer tables aside",
         entry,
         pointer,
         Identifiers.backQuoteIfNeeded(parts.database()));
@@ -543,7 +546,11 @@ final class DatabaseWorker {
             table ->
                 EngineException.of(
                     ErrorCode.DATABASE_REPLICATION_FAILED,
-                    "table %s keeps its rows, and the log waits. SYSTEM RESTORE DATABASE REPLICA %s on this server moves the table to %s_broken_tables and goes on with an empty one. Correct the rows and the definition in the moved table, then bring the rows back with ATTACH PARTITION ALL FROM, or with INSERT SELECT if the key is unique. %s",
+                    "table %s cannot follow a statement of the database's log, so later statements"
+                        + " wait; the table keeps its rows. SYSTEM RESTORE DATABASE REPLICA %s on this"
+                        + " server moves the table to %s_broken_tables and goes on with an empty one."
+                        + " Correct the rows and the definition in the moved table, then bring the rows"
+                        + " back with ATTACH PARTITION ALL FROM, or with INSERT SELECT if the key is unique. %s",
                     table.text(),
                     Identifiers.backQuoteIfNeeded(parts.database()),
                     parts.database(),

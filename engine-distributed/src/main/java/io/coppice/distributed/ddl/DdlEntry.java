@@ -75,7 +75,8 @@ public record DdlEntry(
     if (version < 1 || version > NEWEST) {
       throw EngineException.of(
           ErrorCode.UNKNOWN_FORMAT_VERSION,
-          "DDL entry format version %d, expected 1 to %d",
+          "DDL entry format version %d, expected 1 to %d; upgrade this server, or lower"
+              + " distributed_ddl_entry_format_version on the sender",
           version,
           NEWEST);
     }

@@ -92,7 +92,7 @@ public final class DdlNode {
     } catch (IllegalArgumentException e) {
       throw new EngineException(
           ErrorCode.INCORRECT_DATA,
-          disk.describe(SERVER_ID) + " holds no UUID; delete it to get a new one",
+          disk.describe(SERVER_ID) + " is damaged: it holds no UUID; delete it to get a new one",
           e);
     }
   }
@@ -185,7 +185,8 @@ public final class DdlNode {
         if (!hosts.add(HostId.of(replica))) {
           throw EngineException.of(
               ErrorCode.INCONSISTENT_CLUSTER_DEFINITION,
-              "host %s appears twice in the cluster, which ON CLUSTER does not support",
+              "host %s appears twice in the cluster, which ON CLUSTER does not support; list"
+                  + " each host once",
               HostId.of(replica));
         }
       }
@@ -284,7 +285,9 @@ public final class DdlNode {
       }
     }
     throw new EngineException(
-        ErrorCode.UNFINISHED, "the statement was queued, but its entry has been removed");
+        ErrorCode.UNFINISHED,
+        "the statement was queued, but its entry has been removed; check on each host"
+            + " whether it has taken effect");
   }
 
   /**

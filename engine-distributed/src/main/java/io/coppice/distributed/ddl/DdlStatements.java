@@ -182,8 +182,8 @@ public final class DdlStatements {
         && like.withRows()) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "CLONE AS is not supported ON CLUSTER; use AS, then ATTACH PARTITION ALL FROM once a"
-              + " shard");
+          "CLONE AS is not supported ON CLUSTER; create the table with AS, and then run"
+              + " ATTACH PARTITION ALL FROM on one replica of each shard");
     }
     return new StatementRewriter() {
       @Override
@@ -409,7 +409,8 @@ public final class DdlStatements {
           .anyMatch(later -> mayOverlap(host, alter.table(), later, own))) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
-            "ON CLUSTER would run %s after the commands that follow it; send them as two statements, or set %s = 1",
+            "ON CLUSTER would run %s after the commands that follow it; send them as two"
+                + " statements, or set %s = 1 to accept the other order",
             own.text(),
             ChangeKeys.COPPICE_ALLOW_ROW_LOSS);
       }

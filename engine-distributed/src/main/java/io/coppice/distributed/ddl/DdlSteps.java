@@ -318,7 +318,10 @@ final class DdlSteps {
       stopping.check();
       return failed(
           new EngineException(
-              ErrorCode.CANNOT_WRITE_TO_FILE_DESCRIPTOR, "can't access a receipt: " + e, e));
+              ErrorCode.CANNOT_WRITE_TO_FILE_DESCRIPTOR,
+              "can't read or write the record of which ON CLUSTER statements this host has run: "
+                  + e,
+              e));
     }
   }
 
@@ -329,8 +332,9 @@ final class DdlSteps {
       return failed(
           new EngineException(
               ErrorCode.UNFINISHED,
-              "the host stopped while it ran the statement, which may or may not have taken effect;"
-                  + " it is not run again"));
+              "the host stopped while it ran the statement, which may or may not have taken"
+                  + " effect; it is not run again. Check this host, and repeat the statement there"
+                  + " if it is missing"));
     }
     receipts.write(receipt + ".begun");
     Optional<EngineException> failure =
@@ -403,7 +407,8 @@ final class DdlSteps {
         ? Optional.of(
             EngineException.of(
                 ErrorCode.UNFINISHED,
-                "only the ClickHouse 18.16 that leads table %s can run it",
+                "only the ClickHouse 18.16 replica that is the leader of table %s can run this"
+                    + " statement; send it to that replica",
                 table.text()))
         : Optional.empty();
   }

@@ -82,7 +82,8 @@ final class DdlTask {
   private DdlSteps.Work parse(DdlEntry entry) {
     if (!(Parser.statement(entry.query()) instanceof OnCluster on)) {
       throw new EngineException(
-          ErrorCode.INCORRECT_QUERY, "the entry's statement has no ON CLUSTER");
+          ErrorCode.INCORRECT_QUERY,
+          "the statement in the DDL queue has no ON CLUSTER clause, so this host does not run it");
     }
     for (Cluster.Shard shard : host.cluster(on.cluster()).shards()) {
       for (Cluster.Replica replica : shard.replicas()) {
@@ -103,7 +104,8 @@ final class DdlTask {
     }
     throw EngineException.of(
         ErrorCode.INCONSISTENT_CLUSTER_DEFINITION,
-        "the entry names host %s, but that host's own definition of cluster %s does not",
+        "the statement was sent to host %s, but that host's own definition of cluster %s"
+            + " does not list it; define the cluster alike on all hosts",
         context.self(),
         on.cluster());
   }

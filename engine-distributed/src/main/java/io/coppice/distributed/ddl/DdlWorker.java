@@ -354,7 +354,9 @@ final class DdlWorker {
         .findFirst()
         .map(
             table ->
-                "table %s has taken rows without ZooKeeper, which may be newer than the statement. Copy those that you need, then run SYSTEM ACKNOWLEDGE LOST ROWS %<s"
+                ("table %s has accepted rows while this server had no ZooKeeper, and the missed"
+                        + " ON CLUSTER statement could delete them. Copy the rows that you need, then run"
+                        + " SYSTEM ACKNOWLEDGE LOST ROWS %<s")
                     .formatted(table.text()))
         .or(entry.task::obstacle);
   }

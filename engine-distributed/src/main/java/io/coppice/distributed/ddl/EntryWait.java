@@ -164,7 +164,8 @@ final class EntryWait {
       if (session.get(path).isEmpty()) {
         throw EngineException.of(
             ErrorCode.UNFINISHED,
-            "%s was removed from the queue before the status of %s was read",
+            "%s was removed from the queue before the status of %s was read; check on those"
+                + " hosts whether the statement has taken effect",
             name,
             waiting);
       }

@@ -38,7 +38,9 @@ final class OfflineInserts {
           || !lines.stream().skip(1).allMatch(line -> line.matches("[\\w%]+ [\\w%]+"))) {
         throw EngineException.of(
             ErrorCode.UNKNOWN_FORMAT_VERSION,
-            "%s is damaged or not of version 1; without it, missed statements run unchecked",
+            "%s is damaged, or a newer release wrote it. Use that release, or delete the"
+                + " file; ON CLUSTER statements that this server has missed then run unchecked,"
+                + " and can delete newer rows",
             disk.describe(FILE));
       }
       tables =

@@ -160,7 +160,8 @@ final class ShardLock {
             HostStatus.of(
                 EngineException.of(
                     ErrorCode.UNFINISHED,
-                    "the shard's replicas stopped %d times while they ran the statement; it may or may not have taken effect",
+                    "the shard's replicas stopped %d times while they ran the statement; it may or"
+                        + " may not have taken effect. Check the shard before you repeat it",
                     MAX_TRIES)));
       }
       Duration wait = PATIENCE;

@@ -143,7 +143,10 @@ final class DirectSends {
           failed
               .get(0)
               .failure
-              .orElseGet(() -> new EngineException(ErrorCode.LOGICAL_ERROR, "a send broke off"));
+              .orElseGet(
+                  () ->
+                      new EngineException(
+                          ErrorCode.LOGICAL_ERROR, "sending rows to a shard was interrupted"));
       EngineException error =
           sends.size() == 1
               ? first

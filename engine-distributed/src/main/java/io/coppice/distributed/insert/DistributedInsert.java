@@ -137,8 +137,8 @@ public final class DistributedInsert implements AutoCloseable {
     if (options.mostDepth() > 0 && options.depth() >= options.mostDepth()) {
       throw EngineException.of(
           ErrorCode.TOO_LARGE_DISTRIBUTED_DEPTH,
-          "the rows have passed %d Distributed tables, which is max_distributed_depth; do the"
-              + " tables point to each other?",
+          "the rows have passed %d Distributed tables, which is max_distributed_depth;"
+              + " check that the tables do not point to each other",
           options.depth());
     }
     this.spool = spool;

@@ -61,7 +61,8 @@ public final class Rebalance {
           .noneMatch(shard -> cluster.shard(shard).weight() > 0 && !leaving.contains(shard))) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
-            "cluster %s has no shard with a weight above 0 that could take rows",
+            "cluster %s has no shard with a weight above 0 that could take rows; give a"
+                + " shard a weight above 0",
             cluster.name());
       }
     }
@@ -186,10 +187,13 @@ public final class Rebalance {
       } catch (EngineException e) {
         if (e.code() != ErrorCode.SYNTAX_ERROR && e.code() != ErrorCode.NOT_IMPLEMENTED) {
           throw e.within(
-              "shard " + emptied + " has no rows, but its producers cannot go on elsewhere");
+              "shard "
+                  + emptied
+                  + " has no rows left, but its producer positions could not be copied to another shard");
         }
         progress.warning(
-            "shard %s is of an earlier release, and gets no marks of producers; after its upgrade, run there: %s"
+            ("shard %s runs an earlier release, and cannot receive producer positions; after"
+                    + " its upgrade, run there: %s")
                 .formatted(shard, statement));
       }
     }
@@ -266,7 +270,8 @@ public final class Rebalance {
     if (paths.contains(path)) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "shards %d and %d are replicas of the same rows, at %s",
+          "shards %d and %d are replicas of the same rows, at %s; list them as replicas of"
+              + " one shard in the cluster",
           paths.indexOf(path) + 1,
           shard,
           path);

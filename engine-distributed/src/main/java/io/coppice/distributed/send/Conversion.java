@@ -62,7 +62,8 @@ final class Conversion {
     if (given == null) {
       throw EngineException.of(
           ErrorCode.THERE_IS_NO_COLUMN,
-          "the shard expects a column %s, which the block does not have",
+          "the shard expects a column %s, which the block does not have; give the"
+              + " Distributed table and the shard's table the same columns",
           column.name());
     }
     if (column.type().equals(given.getField().getMetadata().get(ArrowMapping.TYPE_KEY))) {

@@ -279,7 +279,8 @@ final class Sender {
       if (broken > 0) {
         throw EngineException.of(
             ErrorCode.DISTRIBUTED_BROKEN_BATCH_FILES,
-            "%d file(s) could not be delivered and were moved to broken/; the last because of: %s",
+            "%d file(s) could not be delivered and were moved to broken/; the last because"
+                + " of: %s. Use coppice spool list to inspect them",
             broken,
             status().lastError().orElseThrow().getMessage());
       }

@@ -276,7 +276,8 @@ public final class Spool {
       throw new EngineException(
           ErrorCode.UNKNOWN_STATUS_OF_INSERT,
           Destination.masked(
-              "the rows are queued, but may not survive a power cut: " + IoFailures.describe(e)),
+              "the rows are queued for the shards, but may not survive a power cut: "
+                  + IoFailures.describe(e)),
           e);
     }
   }
@@ -497,8 +498,8 @@ public final class Spool {
       if (!stopped) {
         throw new EngineException(
             ErrorCode.BAD_ARGUMENTS,
-            "its sends are not stopped; run SYSTEM STOP DISTRIBUTED SENDS before you read and drop"
-                + " broken rows");
+            "the table's sends are not stopped; run SYSTEM STOP DISTRIBUTED SENDS before you"
+                + " read and drop broken rows");
       }
     }
     for (Sender sender : senders()) {

@@ -65,7 +65,9 @@ public record ShardServers(Destination destination, Set<String> own, Set<String>
     if (!lines.matches() || !new Destination(lines.group(1)).isNumbered()) {
       throw EngineException.of(
           ErrorCode.UNKNOWN_FORMAT_VERSION,
-          "%s is damaged or not of version 1; without it, files go to the shard that their directory names",
+          "%s is damaged, or a newer release wrote it. Use that release, or delete the"
+              + " file; queued rows then go to the shard whose number their directory names,"
+              + " even if its servers have changed",
           table.describe(file));
     }
     return Optional.of(
@@ -137,7 +139,10 @@ public record ShardServers(Destination destination, Set<String> own, Set<String>
   public EngineException departed() {
     return EngineException.of(
         ErrorCode.INVALID_SHARD_ID,
-        "the files are for %s, which the cluster no longer has, and other servers have become %s. List them again, with the weight 0; the table setting send_to_renumbered_shard = 1 gives the rows to the others",
+        "the queued rows are for the servers %s, which the cluster no longer lists, and"
+            + " other servers have become %s. Add the former servers to the cluster again,"
+            + " with the weight 0. Or set the table's send_to_renumbered_shard = 1, which"
+            + " sends the rows to the new servers",
         own.stream().map(FileNames::unescape).toList(),
         destination);
   }

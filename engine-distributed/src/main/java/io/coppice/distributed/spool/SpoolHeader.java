@@ -109,7 +109,8 @@ public record SpoolHeader(
    */
   static SpoolHeader read(Source source, String file, long sizeBytes) throws IOException {
     if (source.atEnd()) {
-      throw EngineException.of(ErrorCode.ATTEMPT_TO_READ_AFTER_EOF, "%s is empty", file);
+      throw EngineException.of(
+          ErrorCode.ATTEMPT_TO_READ_AFTER_EOF, "the spool file %s is empty", file);
     }
     long first = source.readVarUInt();
     SpoolHeader header;
@@ -120,7 +121,7 @@ public record SpoolHeader(
       if (!found.equals(expected)) {
         throw EngineException.of(
             ErrorCode.CHECKSUM_DOESNT_MATCH,
-            "%s: the header has checksum %s, expected %s",
+            "%s: the header has checksum %s, expected %s; the file is damaged",
             file,
             found.numberHex(),
             expected.numberHex());
@@ -135,7 +136,7 @@ public record SpoolHeader(
     }
     if (!header.query.startsWith("INSERT INTO ")) {
       throw EngineException.of(
-          ErrorCode.INCORRECT_DATA, "%s is no spool file: it does not hold an INSERT", file);
+          ErrorCode.INCORRECT_DATA, "%s is not a spool file: it does not hold an INSERT", file);
     }
     return header;
   }
@@ -145,7 +146,7 @@ public record SpoolHeader(
     if (count < 0 || count > Math.min(sizeBytes, MAX_BYTES)) {
       throw EngineException.of(
           ErrorCode.CANNOT_READ_ALL_DATA,
-          "%s has %d bytes, and claims a header of %s",
+          "the spool file %s is damaged: it has %d bytes, but claims a header of %s",
           file,
           sizeBytes,
           Long.toUnsignedString(count));

@@ -50,7 +50,7 @@ public final class AddedFunctions {
               () ->
                   EngineException.of(
                       ErrorCode.UNKNOWN_FUNCTION,
-                      "the Java function %s with a result of type %s is no longer registered",
+                      "the Java function %s with a result of type %s is no longer registered; register it again",
                       call.name(),
                       type.text()));
     }

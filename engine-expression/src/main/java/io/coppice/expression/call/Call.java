@@ -95,7 +95,8 @@ public record Call(
   public EngineException illegalType(int index) {
     return EngineException.of(
         ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
-        "function %s: argument %d has type %s, which it does not take",
+        "function %s: argument %d has type %s, which the function does not accept;"
+            + " convert it with CAST",
         name,
         index + 1,
         type(index).text());
@@ -115,7 +116,7 @@ public record Call(
     if (type(index).isFixedString()) {
       throw EngineException.of(
           ErrorCode.ILLEGAL_COLUMN,
-          "function %s does not search %s; convert it to String",
+          "function %s cannot search in %s; convert it to String",
           name,
           type(index).text());
     }

@@ -275,7 +275,10 @@ public final class FunctionRegistry implements Call.Resolver {
     }
     if (FunctionCatalog.names().contains(canonical)) {
       return EngineException.of(
-          ErrorCode.NOT_IMPLEMENTED, "function %s of ClickHouse is not supported yet", name);
+          ErrorCode.NOT_IMPLEMENTED,
+          "function %s of ClickHouse is not supported yet; docs/reference/functions.md"
+              + " lists the supported ones",
+          name);
     }
     String lower = name.toLowerCase(Locale.ROOT);
     Optional<String> hint =

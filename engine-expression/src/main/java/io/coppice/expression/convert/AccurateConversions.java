@@ -82,10 +82,10 @@ public final class AccurateConversions {
       if (outside[row] && !values.isNull(row)) {
         throw EngineException.of(
             from.isNumber() ? ErrorCode.CANNOT_CONVERT_TYPE : ErrorCode.CANNOT_PARSE_TEXT,
-            "%s: %s does not hold a value of %s",
+            "%s: a value of %s does not fit into %s; use a wider type, or accurateCastOrNull",
             call.name(),
-            to.text(),
-            from.text());
+            from.text(),
+            to.text());
       }
     }
   }

@@ -186,7 +186,7 @@ public final class ExactNumbers {
         continue;
       }
       if (Double.isInfinite(out[i]) || (out[i] == 0 && wide[i] != 0)) {
-        throw refused(i, wide[i] + " is outside the range of " + to.text());
+        throw refused(i, wide[i] + " is outside the range of " + to.text() + "; use a wider type");
       }
       boolean whole = !from.isFloat() && fromScale == 0;
       if (whole

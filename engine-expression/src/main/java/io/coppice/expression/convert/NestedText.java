@@ -239,7 +239,11 @@ final class NestedText {
   private void expect(char wanted, ErrorCode code) {
     if (!text.accept(wanted)) {
       throw EngineException.of(
-          code, "expected %s at byte %d of %s", wanted, text.position - from, shown());
+          code,
+          "the text is malformed: expected %s at byte %d of %s",
+          wanted,
+          text.position - from,
+          shown());
     }
   }
 

@@ -136,7 +136,10 @@ public final class NumberConversions {
         boolean checked = from.isDecimal() && !NumberLimits.fits(out[i], to);
         if (checked && !values.isNull(i)) {
           throw EngineException.of(
-              ErrorCode.DECIMAL_OVERFLOW, "%s is too large for %s", out[i], to.text());
+              ErrorCode.DECIMAL_OVERFLOW,
+              "%s is too large for %s; use a wider type",
+              out[i],
+              to.text());
         }
       }
       out[i] = Types.wrap(out[i], to);
@@ -174,7 +177,10 @@ public final class NumberConversions {
         double scaled = from == PlainType.FLOAT32 ? (float) product : product;
         if (!Double.isFinite(scaled)) {
           throw EngineException.of(
-              ErrorCode.DECIMAL_OVERFLOW, "%s cannot be a %s", doubles.values()[i], to.text());
+              ErrorCode.DECIMAL_OVERFLOW,
+              "%s cannot be converted to %s",
+              doubles.values()[i],
+              to.text());
         }
         out[i] = new BigDecimal(scaled).toBigInteger();
       } else {
@@ -189,7 +195,10 @@ public final class NumberConversions {
               : out[i].abs().compareTo(limit) >= 0 && !NumberLimits.fits(out[i], to);
       if (over) {
         throw EngineException.of(
-            ErrorCode.DECIMAL_OVERFLOW, "%s is too large for %s", out[i], to.text());
+            ErrorCode.DECIMAL_OVERFLOW,
+            "%s is too large for %s; use a wider type",
+            out[i],
+            to.text());
       }
     }
     return NumberColumns.ofBigs(out, to, values.constant()).withNulls(values.nulls());

@@ -185,7 +185,7 @@ final class StoredValues {
       if (!values.isNull(row) && !(finite && NumberLimits.fits(out[row], to))) {
         throw EngineException.of(
             ErrorCode.DECIMAL_OVERFLOW,
-            "%s is too large for %s",
+            "%s is too large for %s; use a wider type",
             FloatText.of(values.values()[row]),
             to.text());
       }

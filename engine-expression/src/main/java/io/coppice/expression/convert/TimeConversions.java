@@ -164,7 +164,10 @@ public final class TimeConversions {
               .divide(nanos(to));
       if (count.bitLength() >= Long.SIZE) {
         throw EngineException.of(
-            ErrorCode.DECIMAL_OVERFLOW, "%s is too large for %s", count, to.text());
+            ErrorCode.DECIMAL_OVERFLOW,
+            "%s is too large for %s; use a wider type",
+            count,
+            to.text());
       }
       out[i] = count.longValue();
     }

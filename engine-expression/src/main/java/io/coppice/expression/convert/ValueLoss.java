@@ -250,7 +250,7 @@ public final class ValueLoss {
   private EngineException changed(Values values, int row, DataType from, DataType to) {
     return EngineException.of(
         ErrorCode.VALUE_IS_OUT_OF_RANGE_OF_DATA_TYPE,
-        "%s does not keep the whole of %s",
+        "%s cannot hold the value %s without loss",
         to.text(),
         ByteText.of(Conversions.toText(values.constantAt(row), from, call.defaultZone()).get(0)));
   }

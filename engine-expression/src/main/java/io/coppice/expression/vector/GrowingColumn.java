@@ -379,7 +379,8 @@ public abstract class GrowingColumn {
       if (wanted > Integer.MAX_VALUE - 64) {
         throw EngineException.of(
             ErrorCode.TOO_LARGE_STRING_SIZE,
-            "the strings that an aggregation keeps of one column exceed 2 GiB; ask for fewer");
+            "the strings that an aggregation keeps of one column exceed 2 GiB; aggregate"
+                + " fewer rows or groups");
       }
       if (wanted > bytes.length) {
         bytes = Heap.copyOf(bytes, grown(bytes.length, wanted));

@@ -60,7 +60,7 @@ public final class RawBytes {
     if (!fitWord(values) && !(values instanceof Values.Bigs)) {
       throw EngineException.of(
           ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
-          "a value of %s has no bytes of its own; convert it to String",
+          "a value of %s has no raw bytes that this function could use; convert it to String",
           type.text());
     }
     int width = type.widthBytes();

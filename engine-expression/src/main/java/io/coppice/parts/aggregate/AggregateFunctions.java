@@ -172,7 +172,9 @@ public final class AggregateFunctions {
               .orElseThrow(
                   () ->
                       EngineException.of(
-                          ErrorCode.BAD_ARGUMENTS, "%s is no number or string", written.text())));
+                          ErrorCode.BAD_ARGUMENTS,
+                          "the parameter %s must be a number or a string",
+                          written.text())));
     }
     return withParameters(function.substring(0, bracket), parameters, List.of(type.inner()));
   }
@@ -350,7 +352,10 @@ public final class AggregateFunctions {
       for (DataType type : types) {
         if (!(type instanceof DataType.ArrayType array)) {
           throw EngineException.of(
-              ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT, "%s of %s: it takes arrays", name, type.text());
+              ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
+              "%s needs arrays as arguments, found %s",
+              name,
+              type.text());
         }
         elements.add(array.element());
       }
@@ -366,7 +371,10 @@ public final class AggregateFunctions {
     }
     throw known(name)
         ? EngineException.of(
-            ErrorCode.NOT_IMPLEMENTED, "aggregate function %s is not supported yet", name)
+            ErrorCode.NOT_IMPLEMENTED,
+            "aggregate function %s is not supported yet; docs/reference/functions.md lists"
+                + " the supported ones",
+            name)
         : EngineException.of(
             ErrorCode.UNKNOWN_AGGREGATE_FUNCTION, "unknown aggregate function %s", name);
   }
@@ -464,16 +472,17 @@ public final class AggregateFunctions {
     if (!(types.get(0).withoutLowCardinality() instanceof AggregateType type)) {
       throw EngineException.of(
           ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
-          "%sMerge of %s: it takes AggregateFunction(%s, …)",
+          "%sMerge needs an argument of type AggregateFunction(%s, …), found %s",
           name,
-          types.get(0).text(),
-          name);
+          name,
+          types.get(0).text());
     }
     Optional<String> canonical = FunctionCatalog.aggregate(name);
     if (!likeStates(canonical.orElse(name), type.function())) {
       throw EngineException.of(
           ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
-          "%sMerge of %s: those are states of another function",
+          "%sMerge cannot merge %s, which holds states of another function; use that"
+              + " function's name",
           name,
           type.text());
     }
@@ -497,7 +506,7 @@ public final class AggregateFunctions {
         && !texts(parameters).equals(type.parameters())) {
       throw EngineException.of(
           ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
-          "%sMerge of %s: parameters %s, those of the states are %s",
+          "%sMerge of %s: the parameters %s differ from those of the states, %s",
           name,
           type.text(),
           texts(parameters),

@@ -322,8 +322,8 @@ final class BaseFunctions {
     if (type.contains(DataType::isVariantOrDynamic)) {
       throw EngineException.of(
           ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
-          "aggregate function %s does not order values of %s; use a subcolumn of one type, as"
-              + " j.a.:Int64, or convert them",
+          "aggregate function %s cannot order values of %s; use a subcolumn of one type,"
+              + " as j.a.:Int64, or convert them",
           name,
           type.text());
     }
@@ -394,7 +394,10 @@ final class BaseFunctions {
     if (!TypePredicates.integer(type)) {
       throw wide(type) || type.isFloat() && sum
           ? EngineException.of(
-              ErrorCode.NOT_IMPLEMENTED, "%s of %s is not supported yet", name, type.text())
+              ErrorCode.NOT_IMPLEMENTED,
+              "%s of %s is not supported yet; convert the argument to another type",
+              name,
+              type.text())
           : illegal(name, type);
     }
     DataType result = type == PlainType.BOOL ? PlainType.UINT8 : type;
@@ -672,7 +675,7 @@ final class BaseFunctions {
   static EngineException illegal(String name, DataType type) {
     return EngineException.of(
         ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
-        "aggregate function %s of %s does not exist; convert the argument to a number",
+        "aggregate function %s does not accept %s; convert the argument to a number",
         name,
         type.text());
   }

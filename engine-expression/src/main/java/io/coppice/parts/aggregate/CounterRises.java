@@ -160,7 +160,10 @@ final class CounterRises extends Aggregator {
       if (all[at + SUM] != 0 || all[at + FIRST] != value || all[at + LAST] != value) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
-            "deltaSumTimestamp: the times of states overlap, so the counter's rises are unknown; aggregate the rows, or merge each counter by itself. For a lower bound, which is exact if it never falls, give a table %s = 1 and a query %s = 1",
+            "deltaSumTimestamp: the time ranges of two states overlap, so the counter's"
+                + " increase is unknown; aggregate the original rows, or merge each counter"
+                + " separately. To accept a lower bound, which is exact if the counter never"
+                + " falls, set %s = 1 for a table or %s = 1 for a query",
             MergeKeys.ALLOW_WRAPPED_AVERAGES,
             ChangeKeys.COPPICE_ALLOW_VALUE_LOSS);
       }

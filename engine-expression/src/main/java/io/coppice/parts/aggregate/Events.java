@@ -266,7 +266,7 @@ final class Events extends BlockAggregator {
   private long setOfStep(int step) {
     if (step > conditionCount) {
       throw EngineException.of(
-          ErrorCode.INCORRECT_DATA, "a state of windowFunnel has the step %d", step);
+          ErrorCode.INCORRECT_DATA, "a state of windowFunnel is damaged: it has the step %d", step);
     }
     return 1L << step >>> 1;
   }

@@ -95,7 +95,7 @@ final class Histograms extends BlockAggregator {
   private void add(int group, double mean, double weight) {
     if (!Double.isFinite(mean)) {
       throw EngineException.of(
-          ErrorCode.INCORRECT_DATA, "histogram of %s: it takes finite numbers", mean);
+          ErrorCode.INCORRECT_DATA, "histogram needs finite numbers, found %s", mean);
     }
     widen(group, mean, mean);
     append(group, mean, weight);

@@ -51,7 +51,7 @@ final class MergeCombinator extends Combinator {
       if (reader.remaining() != 0) {
         throw EngineException.of(
             ErrorCode.INCORRECT_DATA,
-            "a state of %s has %d bytes more than such states have",
+            "a state of %s is damaged: it has %d bytes too many",
             name,
             reader.remaining());
       }

@@ -58,7 +58,7 @@ final class OuterCombinators {
       if (!(type instanceof DataType.ArrayType array)) {
         throw EngineException.of(
             ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
-            "%sForEach of %s: it takes arrays",
+            "%sForEach needs arrays as arguments, found %s",
             name,
             type.text());
       }

@@ -38,7 +38,10 @@ final class QuantileFunctions {
     if (!OrderedValues.takes(type) || (sketched && (type.isDecimal() || type.isDateTime64()))) {
       throw BaseFunctions.wide(type) && !sketched
           ? EngineException.of(
-              ErrorCode.NOT_IMPLEMENTED, "%s of %s is not supported yet", name, type.text())
+              ErrorCode.NOT_IMPLEMENTED,
+              "%s of %s is not supported yet; convert the argument to a number",
+              name,
+              type.text())
           : BaseFunctions.illegal(name, type);
     }
     Optional<DataType> weight = weighted ? Optional.of(types.get(1)) : Optional.empty();
@@ -68,7 +71,7 @@ final class QuantileFunctions {
       if (choice == Choice.EXCLUSIVE
           && numbers.stream().anyMatch(level -> level == 0 || level == 1)) {
         throw EngineException.of(
-            ErrorCode.BAD_ARGUMENTS, "%s: the levels 0 and 1 are excluded", name);
+            ErrorCode.BAD_ARGUMENTS, "%s: the levels must be greater than 0 and less than 1", name);
       }
       QuantileLevels levels = QuantileLevels.of(type, levels(name, numbers), choice, several);
       return new Resolved(

@@ -40,8 +40,8 @@ public final class Reserved implements AutoCloseable {
     if (!reserveUpTo(sizeBytes)) {
       throw EngineException.of(
           ErrorCode.MEMORY_LIMIT_EXCEEDED,
-          "%s: %d bytes are needed, which the memory budget does not allow; ask for fewer groups or"
-              + " rows, or give the engine a larger budget",
+          "%s: %d more bytes are needed, which exceeds the memory limit; aggregate fewer"
+              + " groups or rows, or raise the limit",
           what,
           sizeBytes);
     }

@@ -356,7 +356,8 @@ final class SeriesFunctions {
   private static Resolved histogram(Call call) {
     if (call.given().size() != 1) {
       throw EngineException.of(
-          ErrorCode.NUMBER_OF_ARGUMENTS_DOESNT_MATCH, "histogram takes one parameter, its bins");
+          ErrorCode.NUMBER_OF_ARGUMENTS_DOESNT_MATCH,
+          "histogram takes one parameter, the number of bins");
     }
     long bins = limit(call);
     if (bins > Histograms.MAX_BINS) {

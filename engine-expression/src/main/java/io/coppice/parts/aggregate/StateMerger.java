@@ -102,7 +102,7 @@ public final class StateMerger implements AutoCloseable {
     if (reader.remaining() > 0) {
       throw EngineException.of(
           ErrorCode.INCORRECT_DATA,
-          "%d states of %s have %d bytes more than such states have",
+          "%d states of %s are damaged: they have %d bytes too many",
           count,
           type.text(),
           reader.remaining());

@@ -42,7 +42,10 @@ final class UniqUpTo extends Aggregator {
       int size = capacity(counts.length, groups);
       if ((long) size * most > Integer.MAX_VALUE - 16) {
         throw EngineException.of(
-            ErrorCode.MEMORY_LIMIT_EXCEEDED, "uniqUpTo(%d) of %d groups", most, groups);
+            ErrorCode.MEMORY_LIMIT_EXCEEDED,
+            "uniqUpTo(%d) cannot keep %d groups; lower its parameter, or use fewer groups",
+            most,
+            groups);
       }
       counts = Heap.copyOf(counts, size);
       values = Heap.copyOf(values, size * most);

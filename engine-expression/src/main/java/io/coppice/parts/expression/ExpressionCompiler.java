@@ -215,13 +215,14 @@ public final class ExpressionCompiler {
     if (expression instanceof Expression.Subquery) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "subquery %s cannot be run here; queries and the mutations of an SQL session can have one",
+          "subquery %s is not allowed here; only queries, and mutations in an SQL session,"
+              + " can have subqueries",
           expression.text());
     }
     throw EngineException.of(
         ErrorCode.NOT_IMPLEMENTED,
-        "%s cannot be evaluated here: lambdas are arguments of functions as arrayMap, * is of"
-            + " SELECT",
+        "%s is not allowed here: a lambda can only be an argument of a function such as"
+            + " arrayMap, and * only an item of SELECT",
         expression.text());
   }
 
@@ -355,7 +356,7 @@ public final class ExpressionCompiler {
     if (deterministicOnly && !deterministic) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "%s gives another result each time; a key must not use it",
+          "%s is not deterministic, so a key must not use it",
           call.text());
     }
     if (entry != null && entry.function() == LookupFunctions.COMPILED) {

@@ -228,7 +228,7 @@ public final class LookupRows {
     if (length > 8 * ADDRESS_BYTES) {
       throw EngineException.of(
           ErrorCode.CANNOT_PARSE_INPUT_ASSERTION_FAILED,
-          "the prefix of network '%s' is no number from 0 to %d",
+          "the prefix of network '%s' is not a number from 0 to %d",
           network,
           8 * ADDRESS_BYTES - before);
     }
@@ -326,7 +326,7 @@ public final class LookupRows {
       point = new BigDecimal(number.replace("inf", "1e99"));
     } catch (NumberFormatException e) {
       throw new EngineException(
-          ErrorCode.CANNOT_PARSE_TEXT, "the point '" + number + "' is no number", e);
+          ErrorCode.CANNOT_PARSE_TEXT, "the point '" + number + "' is not a number", e);
     }
     // Scaling a number such as 1e999999999 would take all memory.
     int digits = point.precision() - point.scale();

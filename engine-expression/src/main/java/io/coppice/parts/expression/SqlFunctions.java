@@ -121,7 +121,9 @@ public final class SqlFunctions {
     }
     if (!within.add(call.name())) {
       throw EngineException.of(
-          ErrorCode.UNSUPPORTED_METHOD, "function %s calls itself", call.name());
+          ErrorCode.UNSUPPORTED_METHOD,
+          "function %s calls itself; SQL functions cannot be recursive",
+          call.name());
     }
     Map<String, Expression> values = new HashMap<>();
     for (int i = 0; i < call.arguments().size(); i++) {
@@ -336,7 +338,8 @@ public final class SqlFunctions {
     if (++elements > MAX_ELEMENTS || depth > Expression.MAX_DEPTH / 4) {
       throw EngineException.of(
           ErrorCode.TOO_BIG_AST,
-          "the SQL functions make an expression of more than %d elements or %d levels",
+          "the SQL functions make an expression of more than %d elements or %d levels;"
+              + " simplify them",
           MAX_ELEMENTS,
           Expression.MAX_DEPTH / 4);
     }

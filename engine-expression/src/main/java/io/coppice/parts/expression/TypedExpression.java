@@ -516,7 +516,9 @@ public abstract sealed class TypedExpression {
 
     private static EngineException notFound(String name) {
       return EngineException.of(
-          ErrorCode.NOT_FOUND_COLUMN_IN_BLOCK, "column %s is not in the batch", name);
+          ErrorCode.NOT_FOUND_COLUMN_IN_BLOCK,
+          "the expression needs column %s, which the given rows do not have",
+          name);
     }
 
     @Internal

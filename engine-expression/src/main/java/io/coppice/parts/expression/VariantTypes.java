@@ -55,7 +55,7 @@ public final class VariantTypes {
     if (members.size() > VariantType.MOST_MEMBERS) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "a Variant of %d types; the most are %d",
+          "a Variant has %d types, but at most %d are allowed",
           members.size(),
           VariantType.MOST_MEMBERS);
     }

@@ -54,7 +54,8 @@ final class StatementTranslator<T extends JdbcOperation> extends StandardSqlAstT
         && getLockOptions() != null
         && getLockOptions().getLockMode().isPessimistic()) {
       throw new UnsupportedOperationException(
-          "Coppice locks no rows; use an attribute with @Version instead");
+          "Coppice does not lock rows, so pessimistic locking is not supported; use an"
+              + " attribute with @Version instead");
     }
   }
 

@@ -64,7 +64,9 @@ final class FirstStart {
       Matcher text = TEXT.matcher(new String(disk.readAll(PATH, 4096), StandardCharsets.UTF_8));
       if (!text.matches()) {
         throw EngineException.of(
-            ErrorCode.UNKNOWN_FORMAT_VERSION, "%s is not of version 1", disk.describe(PATH));
+            ErrorCode.UNKNOWN_FORMAT_VERSION,
+            "%s is damaged, or a newer release wrote it: expected version 1",
+            disk.describe(PATH));
       }
       firstIndex = OptionalLong.of(Long.parseLong(text.group(1)));
     }

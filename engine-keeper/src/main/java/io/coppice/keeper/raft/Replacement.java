@@ -34,14 +34,16 @@ public record Replacement(int oldMember, int newMember, String address) {
     } else if (removed && voters.contains(newMember) && complete) {
       return new Progress(Stage.DONE, "the voters are " + voters);
     } else if (voters.size() == 1) {
-      return refused("a keeper that runs alone cannot be replaced");
+      return refused(
+          "a keeper that runs alone has no ensemble in which it could be replaced; restore"
+              + " its directory from a copy instead");
     } else if (complete ? !voters.contains(oldMember) : !removed) {
       return refused(
           complete
               ? "member " + oldMember + " is not among the voters " + voters
               : "another replacement is unfinished, and the voters are "
                   + voters
-                  + "; run that one again");
+                  + "; repeat its command to finish it");
     } else if (newMember <= Math.max(oldMember, Collections.max(voters))) {
       return refused(
           "the new member needs an id above all earlier ones, and the voters are " + voters);

@@ -221,7 +221,7 @@ public final class Replica implements Member {
     if (member.id() != config.id()) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "%s belongs to member %d, not to member %d",
+          "%s belongs to member %d, not to member %d; correct the id or the directory",
           directory,
           member.id(),
           config.id());

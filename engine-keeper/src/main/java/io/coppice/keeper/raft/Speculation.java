@@ -166,8 +166,9 @@ final class Speculation {
     if (previousIndex == committedIndex && previousTerm != committedTerm) {
       throw EngineException.of(
           ErrorCode.CORRUPTED_DATA,
-          "this keeper has committed entry %d in term %d, but the leader has it from term %d, so they have different histories."
-              + " Were all members started from the same import, and was no directory emptied?",
+          "this keeper has committed entry %d in term %d, but the leader has it from term"
+              + " %d, so they have different histories. Check that all members were started from"
+              + " the same import, and that no member's directory was emptied",
           committedIndex,
           committedTerm,
           previousTerm);

@@ -27,7 +27,8 @@ record LogEnd(long segment, long sizeBytes) {
     if (!text.matches()) {
       throw EngineException.of(
           ErrorCode.UNKNOWN_FORMAT_VERSION,
-          "%s is damaged, or is not of version 1; delete it to trust the changelog as it is",
+          "%s is damaged, or a newer release wrote it. Use that release, or delete the"
+              + " file to accept the changelog as it is, without a check for a lost end",
           disk.describe(PATH));
     }
     return new LogEnd(Long.parseLong(text.group(1)), Long.parseLong(text.group(2)));

@@ -74,7 +74,8 @@ record BackupBuilder(
     }
     if (!(given instanceof Literal.StringLiteral text)) {
       throw new EngineException(
-          ErrorCode.BAD_QUERY_PARAMETER, "a parameter for the place of a backup must be a string");
+          ErrorCode.BAD_QUERY_PARAMETER,
+          "a parameter for the location of a backup must be a string");
     }
     return text.value();
   }

@@ -91,7 +91,7 @@ public record FilteredReads(
       if (former.size() != later.size() || !agree(former.get(i), later.get(i), new HashSet<>())) {
         throw EngineException.of(
             code,
-            "the %s of view %s would apply to other tables under the new names; choose other"
+            "the %s of view %s would filter different tables after the rename; choose other"
                 + " names, or %s",
             TableFilterText.SETTING,
             view.text(),

@@ -196,7 +196,8 @@ public final class Parser {
     if (text.length() > MAX_TEXT_CHARS) {
       throw EngineException.of(
           ErrorCode.SYNTAX_ERROR,
-          "text of %d characters to parse, at most %d are read",
+          "the text to parse has %d characters, but the limit is %d; send rows as data in"
+              + " a format, or split the statement",
           text.length(),
           MAX_TEXT_CHARS);
     }

@@ -81,12 +81,15 @@ public final class Script {
         script
             .next()
             .orElseThrow(
-                () -> EngineException.of(ErrorCode.SYNTAX_ERROR, "an empty text, no statement"));
+                () ->
+                    EngineException.of(
+                        ErrorCode.SYNTAX_ERROR, "the text is empty; expected a statement"));
     if (script.next().isPresent()) {
       String first = item.text().replaceFirst("(?is)\\bIDENTIFIED\\b.*", "…"); // passwords follow
       throw EngineException.of(
           ErrorCode.SYNTAX_ERROR,
-          "more than one statement where one was expected; the second follows '%s'",
+          "more than one statement where one was expected; the second follows '%s'. Run"
+              + " each statement by itself",
           first.length() <= 80 ? first : first.substring(0, 80) + "…");
     }
     return item;

@@ -147,7 +147,8 @@ final class SemiStructuredTypes {
             if (path.startsWith(prefix)) {
               throw EngineException.of(
                   ErrorCode.BAD_ARGUMENTS,
-                  "path %s of a JSON has a type, and begins like SKIP %s",
+                  "the path %s of a JSON type is given a type, but SKIP %s would skip it; remove"
+                      + " one of them",
                   path,
                   prefix);
             }

@@ -110,7 +110,9 @@ public final class Template {
         return i;
       } else if (parameters.get(i).name().equals(name)) {
         throw EngineException.of(
-            ErrorCode.BAD_QUERY_PARAMETER, "the parameter %s has two types", token.name);
+            ErrorCode.BAD_QUERY_PARAMETER,
+            "the parameter %s has two types; give it the same type everywhere",
+            token.name);
       }
     }
     parameters.add(parameter);

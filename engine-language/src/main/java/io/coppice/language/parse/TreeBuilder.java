@@ -125,13 +125,13 @@ final class TreeBuilder {
         throw EngineException.of(
             ErrorCode.TOO_BIG_AST,
             "%s: the expression is too big, because each nested BETWEEN or ordered aggregate"
-                + " function repeats its operand",
+                + " function repeats its operand; compute the operand in a subquery",
             SyntaxErrors.position(tree.getStart()));
       }
       if (level.depth() > Expression.MAX_DEPTH) {
         throw EngineException.of(
             ErrorCode.TOO_DEEP_RECURSION,
-            "%s: expression nested deeper than %d levels",
+            "%s: expression nested deeper than %d levels; compute a part of it in a subquery",
             SyntaxErrors.position(tree.getStart()),
             Expression.MAX_DEPTH);
       }

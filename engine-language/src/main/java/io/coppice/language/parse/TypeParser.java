@@ -198,7 +198,9 @@ final class TypeParser {
         };
     if (!fits) {
       throw EngineException.of(
-          ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT, "%s cannot be inside Nullable", inner.text());
+          ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
+          "%s cannot be inside Nullable; leave Nullable out, or make the elements Nullable",
+          inner.text());
     }
     return new NullableType(inner);
   }
@@ -238,7 +240,7 @@ final class TypeParser {
   private DataType nested() {
     List<Element> elements = elements("Nested");
     if (elements.isEmpty()) {
-      throw EngineException.of(ErrorCode.EMPTY_DATA_PASSED, "Nested without elements");
+      throw EngineException.of(ErrorCode.EMPTY_DATA_PASSED, "Nested needs at least one element");
     }
     if (elements.get(0).name().isEmpty()) {
       throw EngineException.of(ErrorCode.BAD_ARGUMENTS, "Nested needs elements with names");
@@ -269,7 +271,9 @@ final class TypeParser {
     }
     if (named != 0 && named != elements.size()) {
       throw EngineException.of(
-          ErrorCode.BAD_ARGUMENTS, "%s: names for some of the elements only", family);
+          ErrorCode.BAD_ARGUMENTS,
+          "%s: only some of the elements have names; name all or none",
+          family);
     }
     return elements;
   }
@@ -365,12 +369,14 @@ final class TypeParser {
   private static DataType decimal(long precision, long scale) {
     if (precision < 1 || precision > 76) {
       throw EngineException.of(
-          ErrorCode.ARGUMENT_OUT_OF_BOUND, "Decimal precision %d, it is 1 to 76", precision);
+          ErrorCode.ARGUMENT_OUT_OF_BOUND,
+          "the precision of a Decimal is %d, expected 1 to 76",
+          precision);
     }
     if (scale < 0 || scale > precision) {
       throw EngineException.of(
           ErrorCode.ARGUMENT_OUT_OF_BOUND,
-          "Decimal(%d, %d): the scale is 0 to the precision",
+          "Decimal(%d, %d): the scale must be between 0 and the precision",
           precision,
           scale);
     }
@@ -460,7 +466,7 @@ final class TypeParser {
           time
               ? ErrorCode.BAD_ARGUMENTS
               : scale < 0 ? ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT : ErrorCode.ARGUMENT_OUT_OF_BOUND,
-          "%s of scale %d, at most 9 (nanoseconds)",
+          "the scale of %s is %d, expected at most 9 (nanoseconds)",
           family,
           scale);
     }
@@ -469,7 +475,8 @@ final class TypeParser {
 
   private DataType enumeration(String family) {
     if (!accept('(')) {
-      throw EngineException.of(ErrorCode.EMPTY_DATA_PASSED, "%s without elements", family);
+      throw EngineException.of(
+          ErrorCode.EMPTY_DATA_PASSED, "%s needs at least one element", family);
     }
     List<EnumType.Entry> entries = new ArrayList<>();
     Map<String, Long> values = new HashMap<>();
@@ -485,7 +492,7 @@ final class TypeParser {
         if (counted) {
           throw EngineException.of(
               ErrorCode.UNEXPECTED_AST_STRUCTURE,
-              "%s: a number for '%s' after elements without one",
+              "%s: '%s' has a number, but earlier elements have none; number all or none",
               family,
               shortened(name));
         }
@@ -514,7 +521,8 @@ final class TypeParser {
       next++;
     }
     if (entries.isEmpty()) {
-      throw EngineException.of(ErrorCode.EMPTY_DATA_PASSED, "%s without elements", family);
+      throw EngineException.of(
+          ErrorCode.EMPTY_DATA_PASSED, "%s needs at least one element", family);
     }
     boolean small = entries.stream().allMatch(e -> e.value() == (byte) e.value());
     if (family.equals("Enum8") && !small) {

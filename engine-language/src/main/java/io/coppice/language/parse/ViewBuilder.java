@@ -114,7 +114,8 @@ final class ViewBuilder {
             : period.months() > 0 && period.seconds() > 0)) {
       throw new EngineException(
           ErrorCode.BAD_ARGUMENTS,
-          "REFRESH needs a period above 0; that of EVERY is of months or of smaller units, and may have a shorter OFFSET");
+          "REFRESH needs a period above 0. With EVERY, the period must be either in months"
+              + " and years or in smaller units, and an OFFSET must be shorter than it");
     }
     return new Refresh(
         node.every != null,

@@ -99,7 +99,7 @@ public enum SettingType {
     }
     boolean unsigned = this == UNSIGNED || this == POSITIVE || this == AUTO;
     if (unsigned && value instanceof FloatLiteral number && number.value() < 0) {
-      throw refused(ErrorCode.CANNOT_CONVERT_TYPE, name, value, "a number from 0 on");
+      throw refused(ErrorCode.CANNOT_CONVERT_TYPE, name, value, "a number of 0 or more");
     }
     return parse(name, value);
   }
@@ -117,7 +117,7 @@ public enum SettingType {
       case POSITIVE -> {
         IntegerLiteral number = unsigned(name, value);
         if (number.value().signum() == 0) {
-          throw refused(ErrorCode.BAD_ARGUMENTS, name, value, "a number from 1 on");
+          throw refused(ErrorCode.BAD_ARGUMENTS, name, value, "a number of 1 or more");
         }
         yield number;
       }
@@ -166,7 +166,7 @@ public enum SettingType {
               : ErrorCode.CANNOT_CONVERT_TYPE,
           name,
           value,
-          "a number from 0 on");
+          "a number of 0 or more");
     }
     return new IntegerLiteral(number.max(BigInteger.ZERO).min(MAX_UNSIGNED));
   }

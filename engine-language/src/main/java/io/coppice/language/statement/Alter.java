@@ -157,7 +157,9 @@ public record Alter(TableName table, List<Command> commands, Map<String, Literal
       if (unique) {
         throw EngineException.of(
             ErrorCode.NOT_IMPLEMENTED,
-            "a UNIQUE index is not supported; with create_index_ignore_unique = 1, %s is a skip index that checks nothing",
+            "a UNIQUE index is not supported; leave UNIQUE out, or set"
+                + " create_index_ignore_unique = 1, with which %s becomes a skip index that does"
+                + " not enforce uniqueness",
             index.name());
       }
     }

@@ -104,7 +104,8 @@ public record DictionaryClauses(
     String usual = secure() ? "9440" : "9000";
     String port = source.option("PORT").filter(given -> !given.equals("tcpPort()")).orElse(usual);
     if (!port.matches("\\d{1,5}") || Integer.parseInt(port) > 0xFFFF) {
-      throw EngineException.of(ErrorCode.BAD_ARGUMENTS, "PORT %s of a dictionary is no port", port);
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS, "PORT %s of a dictionary is not a valid port number", port);
     }
     return !source.name().equals("CLICKHOUSE")
             || (port.equals(usual) && host.matches("localhost|127\\.0\\.0\\.1|::1"))

@@ -213,7 +213,8 @@ record MutationPlan(
           materialize(column(materialize.name()));
         }
       } else {
-        throw new IllegalArgumentException("not about rows: " + command.text());
+        throw new IllegalArgumentException(
+            command.text() + " does not change rows, so it cannot run as a mutation");
       }
     }
 
@@ -421,7 +422,7 @@ record MutationPlan(
               () ->
                   EngineException.of(
                       ErrorCode.NO_SUCH_COLUMN_IN_TABLE,
-                      "the mutation writes column %s, which the table does not have",
+                      "the mutation writes column %s, which the table does not have; stop it with KILL MUTATION",
                       name));
     }
 

@@ -83,7 +83,8 @@ final class CollapsingFold implements RowFold {
     } else {
       throw EngineException.of(
           ErrorCode.INCORRECT_DATA,
-          "sign %d in a merge of a CollapsingMergeTree, expected 1 or -1",
+          "a row of a CollapsingMergeTree has the sign %d, expected 1 or -1, so its part"
+              + " cannot be merged; delete such rows with ALTER TABLE … DELETE",
           value);
     }
     lastBegins = value == 1;

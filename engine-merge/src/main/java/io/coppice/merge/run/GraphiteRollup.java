@@ -171,8 +171,7 @@ public record GraphiteRollup(
     if (rollup == null) {
       throw EngineException.of(
           ErrorCode.NO_ELEMENTS_IN_CONFIG,
-          "table %s: there is no Graphite rollup '%s'; the configuration of the engine must have"
-              + " it",
+          "table %s: there is no Graphite rollup '%s'; add it to the configuration",
           table.name(),
           name);
     }

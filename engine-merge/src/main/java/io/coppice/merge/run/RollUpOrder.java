@@ -162,7 +162,8 @@ final class RollUpOrder implements AutoCloseable {
     if (heldBytes > 0 && held.isEmpty()) {
       throw EngineException.of(
           ErrorCode.BAD_TTL_EXPRESSION,
-          "table %s: TTL GROUP BY moves the row of a large group out of its partition or order; change the TTL so that it sets no column of a key",
+          "table %s: TTL GROUP BY would move the combined row of a large group to another"
+              + " partition or out of order; change the TTL so that it sets no column of a key",
           table.name());
     }
     int count = at;

@@ -125,7 +125,9 @@ final class RolledUpRows implements FoldedColumn, Folding.Grouping {
       }
     }
     throw EngineException.of(
-        ErrorCode.NO_SUCH_COLUMN_IN_TABLE, "a Graphite rollup of column %s: there is none", name);
+        ErrorCode.NO_SUCH_COLUMN_IN_TABLE,
+        "the Graphite rollup needs column %s, which the table does not have",
+        name);
   }
 
   private static boolean isString(DataType type) {
@@ -136,7 +138,7 @@ final class RolledUpRows implements FoldedColumn, Folding.Grouping {
     if (!holds) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "a Graphite rollup of column %s of type %s, expected %s",
+          "the Graphite rollup cannot use column %s of type %s, expected %s",
           column.name(),
           column.type().text(),
           type);
@@ -297,7 +299,7 @@ final class RolledUpRows implements FoldedColumn, Folding.Grouping {
     if (resolved.type() != PlainType.FLOAT64) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "a Graphite rollup by %s, which gives %s, expected Float64",
+          "the Graphite rollup cannot use function %s, which returns %s, expected Float64",
           function,
           resolved.type().text());
     }

@@ -67,10 +67,12 @@ final class CodecRules {
     boolean compresses = false;
     for (Codec codec : codecs) {
       if (codec instanceof Codec.None && codecs.size() > 1) {
-        throw useless("NONE is there with other codecs");
+        throw useless("NONE is combined with other codecs");
       }
       if (general) {
-        throw useless(codec.text() + " follows a codec that compresses any bytes");
+        throw useless(
+            codec.text()
+                + " follows a general-purpose compression codec, after which it has no effect");
       }
       boolean ofFloats = codec instanceof Codec.Gorilla || codec instanceof Codec.Fpc;
       if (ofFloats && !type.isFloat()) {
@@ -78,7 +80,9 @@ final class CodecRules {
       }
       boolean subtracts = codec instanceof Codec.Delta || codec instanceof Codec.DoubleDelta;
       if (ofFloats && differences || floating && subtracts) {
-        throw useless("codecs of floating point numbers take differences themselves");
+        throw useless(
+            "a codec for floating point numbers already stores differences, so Delta and"
+                + " DoubleDelta add nothing");
       }
       general = codec.general() && !(codec instanceof Codec.None);
       floating |= ofFloats;
@@ -86,7 +90,7 @@ final class CodecRules {
       compresses |= !(codec instanceof Codec.Delta || codec instanceof Codec.Gcd);
     }
     if (!compresses) {
-      throw useless("nothing of it compresses; add LZ4 or ZSTD after it");
+      throw useless("none of these codecs compresses; add LZ4 or ZSTD after them");
     }
   }
 

@@ -203,7 +203,7 @@ public final class CreateCheck {
     if (given.size() > keys.size() || !keys.subList(0, given.size()).equals(given)) {
       throw EngineException.of(
           ErrorCode.BAD_TTL_EXPRESSION,
-          "TTL GROUP BY %s is not the start of the primary key %s",
+          "TTL GROUP BY %s must be a prefix of the primary key %s",
           given,
           keys);
     }
@@ -262,7 +262,7 @@ public final class CreateCheck {
     if (deleting > 1) {
       throw EngineException.of(
           ErrorCode.BAD_TTL_EXPRESSION,
-          "%d TTL rules delete rows without a WHERE, at most one may",
+          "%d TTL rules delete rows without a WHERE, but at most one may; combine them",
           deleting);
     }
     for (CreateTable.TtlElement element : create.ttl()) {
@@ -293,7 +293,7 @@ public final class CreateCheck {
       if (compiled.get().columns().isEmpty()) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
-            "TTL %s uses no column of the table",
+            "TTL %s uses no column of the table; base it on a date or time column",
             rule.expression().text());
       }
       DataType type = compiled.get().type();

@@ -79,9 +79,10 @@ final class EngineRules {
         && !TableKeys.ALLOW_DIMENSIONS_OUTSIDE_SORTING_KEY.in(settings)) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "table %s: merges of its %s engine make one row of those with an equal sorting key and"
-              + " keep any value of %s, which are neither in the key nor aggregates; add them to"
-              + " ORDER BY, or set allow_dimensions_outside_sorting_key = 1 if that is meant",
+          "table %s: the %s engine merges rows with an equal sorting key into one, and"
+              + " would keep an arbitrary value of %s, which are neither in the key nor"
+              + " aggregates; add them to ORDER BY, or set allow_dimensions_outside_sorting_key"
+              + " = 1 if any value will do",
           table.name(),
           table.kind(),
           others);
@@ -202,7 +203,8 @@ final class EngineRules {
           && !TableKeys.ALLOW_SUMMING_COLUMNS_IN_PARTITION_OR_ORDER_KEY.in(settings)) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
-            "table %s: column %s is in a key, it cannot be merged by the %s engine as well",
+            "table %s: column %s is in a key, so the %s engine cannot also combine its"
+                + " values; remove it from the key or from the engine's arguments",
             table.name(),
             name,
             table.kind());

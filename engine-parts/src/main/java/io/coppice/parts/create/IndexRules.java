@@ -91,7 +91,7 @@ final class IndexRules {
       if (!hashed(type)) {
         throw EngineException.of(
             ErrorCode.ILLEGAL_COLUMN,
-            "index %s of type bloom_filter: %s has type %s, which is not hashed",
+            "index %s of type bloom_filter: %s has type %s, which a bloom filter does not support",
             index.name(),
             element.text(),
             type.text());
@@ -148,7 +148,7 @@ final class IndexRules {
         if (compiled.isPresent() && compiled.get().constantValue().isPresent()) {
           throw EngineException.of(
               ErrorCode.INCORRECT_QUERY,
-              "index %s has the constant %s; an index is of columns",
+              "index %s has the constant %s; an index must use columns",
               index.name(),
               element.text());
         }
@@ -158,7 +158,7 @@ final class IndexRules {
         if (!searched.add(index.expression().bare().text())) {
           throw EngineException.of(
               ErrorCode.BAD_ARGUMENTS,
-              "index %s is a second text index on %s",
+              "index %s is a second text index on %s; an expression can have only one",
               index.name(),
               index.expression().text());
         }

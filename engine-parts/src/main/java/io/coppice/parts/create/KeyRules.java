@@ -83,7 +83,7 @@ final class KeyRules {
             && table.column(c.name()).orElseThrow().type() instanceof SimpleAggregateType) {
       throw EngineException.of(
           ErrorCode.DATA_TYPE_CANNOT_BE_USED_IN_KEY,
-          "the %s has the element %s of type %s, which is not for keys",
+          "the %s has the element %s of type %s, which cannot be used in a key",
           role,
           element.text(),
           compiled.type().text());
@@ -113,7 +113,9 @@ final class KeyRules {
       compiler.compile(new Expression.Identifier(List.of(name.split("\\."))));
     } catch (EngineException e) {
       throw new EngineException(
-          ErrorCode.UNKNOWN_IDENTIFIER, "a key has " + name + ", which no column has any more", e);
+          ErrorCode.UNKNOWN_IDENTIFIER,
+          "a key of the table uses " + name + ", which is no longer a column",
+          e);
     }
   }
 
@@ -128,7 +130,7 @@ final class KeyRules {
       if (one.get().constantValue().isPresent()) {
         throw EngineException.of(
             ErrorCode.ILLEGAL_COLUMN,
-            "the %s has the constant %s; a key is of columns",
+            "the %s has the constant %s; a key must use columns",
             role,
             element.text());
       }

@@ -27,7 +27,8 @@ public final class ProjectionRules {
         && table.declaredProjections().afterFolding() == DeclaredProjections.Mode.THROW) {
       throw EngineException.of(
           ErrorCode.SUPPORT_IS_DISABLED,
-          "the merges of %s fold rows; for projections, set %s to 'rebuild' or 'drop'",
+          "the merges of %s combine rows, which would leave projections outdated; set %s"
+              + " to 'rebuild' or 'drop'",
           table.kind().engine(),
           DeclaredProjections.FOLDING);
     }
@@ -35,7 +36,7 @@ public final class ProjectionRules {
     if (count > most) {
       throw EngineException.of(
           ErrorCode.LIMIT_EXCEEDED,
-          "%d projections are more than %s = %d",
+          "the table has %d projections, more than %s = %d; drop one, or raise that setting",
           count,
           TableKeys.MAX_PROJECTIONS,
           most);

@@ -70,7 +70,8 @@ final class TypeRules {
   private static void check(DataType type, Map<String, Literal> settings) {
     if (type == PlainType.NOTHING) {
       throw EngineException.of(
-          ErrorCode.DATA_TYPE_CANNOT_BE_USED_IN_TABLES, "type Nothing is not stored");
+          ErrorCode.DATA_TYPE_CANNOT_BE_USED_IN_TABLES,
+          "type Nothing cannot be stored; give the column another type");
     }
     if (type instanceof DataType.OpaqueType opaque && opaque.family().equals("Object")) {
       throw EngineException.of(
@@ -98,7 +99,7 @@ final class TypeRules {
     if (type.nullable() && type.bare().isTuple()) {
       throw EngineException.of(
           ErrorCode.ILLEGAL_COLUMN,
-          "%s: a Tuple is not made Nullable as a whole; make its elements Nullable",
+          "%s: a Tuple cannot be Nullable as a whole; make its elements Nullable",
           type.text());
     }
     for (DataType inner : type.children()) {
@@ -120,7 +121,7 @@ final class TypeRules {
           ExpressionCompiler.aggregate(name).isPresent()
               ? ErrorCode.BAD_ARGUMENTS
               : ErrorCode.UNKNOWN_AGGREGATE_FUNCTION,
-          "%s: function %s cannot be there; those that can are %s",
+          "%s: function %s is not allowed in SimpleAggregateFunction; the allowed ones are %s",
           type.text(),
           given,
           String.join(", ", SIMPLE_FUNCTIONS.stream().sorted().toList()));
@@ -144,7 +145,7 @@ final class TypeRules {
     if (function.equals("sum") && !sum(stored).equals(stored)) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "%s: sums of %s are %s, which the column must have as its type",
+          "%s: the sum of %s has type %s, so declare the column with that type",
           type.text(),
           stored.text(),
           sum(stored).text());

@@ -70,7 +70,8 @@ final class RowIdOffsets {
     if (!areStoredIn(part)) {
       throw EngineException.of(
           ErrorCode.CORRUPTED_DATA,
-          "part %s has no columns _block_number and _block_offset, by which patches find its rows",
+          "part %s has no columns _block_number and _block_offset, which lightweight"
+              + " updates need to find its rows",
           part.name());
     }
     DerivedCache.Key key = new DerivedCache.Key(part.cached(), RowIdOffsets.class);

@@ -116,7 +116,7 @@ final class ProjectionCompiler {
     for (String name : named) {
       if (!named.containsAll(dependencies.named(Identifier.of(name)))) {
         throw EngineException.of(
-            ErrorCode.NOT_IMPLEMENTED, "%s is a part of a column; select that column too", name);
+            ErrorCode.NOT_IMPLEMENTED, "%s is a subcolumn; select its whole column too", name);
       }
     }
     for (ColumnDefinition column : parent.columns()) {
@@ -147,7 +147,9 @@ final class ProjectionCompiler {
       key(element);
       if (element instanceof Identifier name && parent.column(name.name()).isEmpty()) {
         throw EngineException.of(
-            ErrorCode.NOT_IMPLEMENTED, "GROUP BY %s: it is no whole column", name.text());
+            ErrorCode.NOT_IMPLEMENTED,
+            "GROUP BY %s names a subcolumn; use a whole column",
+            name.text());
       }
       add(ProjectionNames.of(element), element);
       key.add(Identifier.of(ProjectionNames.of(element)));
@@ -244,7 +246,7 @@ final class ProjectionCompiler {
           && !name.equals(PartKeys.INDEX_GRANULARITY_BYTES.name())) {
         throw EngineException.of(
             ErrorCode.NOT_IMPLEMENTED,
-            "setting %s is not supported; index_granularity and index_granularity_bytes are",
+            "setting %s is not supported; only index_granularity and index_granularity_bytes are",
             name);
       }
     }

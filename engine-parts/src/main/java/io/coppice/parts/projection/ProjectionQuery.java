@@ -39,7 +39,7 @@ record ProjectionQuery(
     if (declared.indexType().filter(type -> !type.equals("basic")).isPresent()) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "TYPE %s is not supported; TYPE basic is",
+          "TYPE %s is not supported; use TYPE basic",
           declared.indexType().get());
     }
     Select select =

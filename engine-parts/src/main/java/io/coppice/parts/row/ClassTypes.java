@@ -56,7 +56,8 @@ public final class ClassTypes {
                   () ->
                       EngineException.of(
                           ErrorCode.UNKNOWN_TYPE,
-                          "no column type stands for %s, the component %s of %s; give a structure",
+                          "no column type corresponds to %s, the type of the component %s of %s; give the"
+                              + " columns as a structure",
                           component.getGenericType().getTypeName(),
                           component.getName(),
                           record.getName()));

@@ -59,7 +59,9 @@ public abstract class ColumnValues {
   public static ColumnValues of(DataType type, ZoneId zone) {
     if (!ArrowMapping.readable(type)) {
       throw EngineException.of(
-          ErrorCode.NOT_IMPLEMENTED, "values of type %s are not read or written", type.text());
+          ErrorCode.NOT_IMPLEMENTED,
+          "values of type %s cannot be read or written as Java objects",
+          type.text());
     }
     ColumnValues values = ofBare(type.bare(), zone);
     values.declared = type;
@@ -187,7 +189,9 @@ public abstract class ColumnValues {
       putDefault(row);
     } else {
       throw EngineException.of(
-          ErrorCode.CANNOT_INSERT_NULL_IN_ORDINARY_COLUMN, "%s holds no NULL", declared.text());
+          ErrorCode.CANNOT_INSERT_NULL_IN_ORDINARY_COLUMN,
+          "%s cannot hold NULL; give a value, or make the column Nullable",
+          declared.text());
     }
     if (nullable) {
       nulls[row] = value == null;

@@ -88,7 +88,7 @@ final class DynamicValues extends SemiStructuredValues {
     }
     throw EngineException.of(
         ErrorCode.TYPE_MISMATCH,
-        "no member of %s holds the %s %s",
+        "no type of %s can hold the %s %s",
         own,
         value.getClass().getSimpleName(),
         shown(value));

@@ -34,7 +34,7 @@ abstract class FixedWidthValues extends ColumnValues {
     if ((long) rows * width > Vectors.MOST_BYTES) {
       throw EngineException.of(
           ErrorCode.TOO_LARGE_ARRAY_SIZE,
-          "%d values of %s are too many for one batch",
+          "%d values of %s are too many for one batch; use smaller batches",
           rows,
           type().text());
     }

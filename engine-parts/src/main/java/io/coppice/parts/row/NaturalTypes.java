@@ -99,7 +99,8 @@ final class NaturalTypes {
       DataType key = map.isEmpty() ? PlainType.STRING : common(map.keySet(), depth);
       if (key.nullable() || key.isSemiStructured()) {
         throw EngineException.of(
-            ErrorCode.TYPE_MISMATCH, "the keys of a Map in a Dynamic must be of one class");
+            ErrorCode.TYPE_MISMATCH,
+            "the keys of a Map in a Dynamic must all have the same Java class");
       }
       return new MapType(key, common(map.values(), depth));
     }
@@ -120,7 +121,8 @@ final class NaturalTypes {
                     () ->
                         EngineException.of(
                             ErrorCode.TYPE_MISMATCH,
-                            "no type holds a %s",
+                            "a Java value of class %s has no SQL type; convert it to a number, a string, a"
+                                + " time or a list of these",
                             value.getClass().getName())),
             depth));
   }

@@ -75,7 +75,7 @@ public final class RecordShape {
     if (IntStream.of(positions).distinct().count() < positions.length) {
       throw EngineException.of(
           ErrorCode.DUPLICATE_COLUMN,
-          "two components of the record %s match the same one of the columns %s",
+          "two components of the record %s match the same one of the columns %s; rename one of them",
           record.getSimpleName(),
           columns);
     }
@@ -90,7 +90,8 @@ public final class RecordShape {
     if (similar.size() != 1) {
       throw EngineException.of(
           ErrorCode.THERE_IS_NO_COLUMN,
-          "the component %s of the record %s matches %d of the columns %s, expected one",
+          "the component %s of the record %s matches %d of the columns %s, expected one;"
+              + " name the column like the component, with AS",
           name,
           record.getSimpleName(),
           similar.size(),

@@ -53,7 +53,7 @@ class StringValues extends OffsetValues {
       if (sizeBytes > Vectors.MOST_BYTES) {
         throw EngineException.of(
             ErrorCode.TOO_LARGE_STRING_SIZE,
-            "strings of %d bytes are too long for one batch",
+            "strings of %d bytes are too long for one batch; use smaller batches",
             sizeBytes);
       }
       long more = Math.min(Vectors.MOST_BYTES, Math.max(sizeBytes, 2L * data.length));

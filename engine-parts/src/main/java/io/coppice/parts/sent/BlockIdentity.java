@@ -64,6 +64,9 @@ public record BlockIdentity(
   public static EngineException unordered() {
     return new EngineException(
         ErrorCode.BAD_ARGUMENTS,
-        "the query gives several blocks of rows in no fixed order, so a retry with its token could lose or double rows; this attempt has stored nothing. Use ORDER BY ALL from the first attempt on, or set deduplicate_insert_select = 'enable_even_for_bad_queries'");
+        "nothing was stored: the query returns several blocks of rows in no fixed order,"
+            + " so a retry with the same token could lose or double rows. Use ORDER BY ALL"
+            + " from the first attempt on, or set deduplicate_insert_select ="
+            + " 'enable_even_for_bad_queries' to accept that risk");
   }
 }

@@ -32,7 +32,7 @@ public record SplitClaim(
   /** What has split the rows. The names are stored. */
   public enum Kind {
     /** The weights and the sharding key. */
-    SHARDS("had other shards, weights or another sharding key. Repeat it with those"),
+    SHARDS("had other shards, weights or another sharding key. Repeat the insert with those"),
     /** A random key. The claim binds if the sender has seeded it, and has changed the token. */
     SEED("chose its random shards in another way, as Coppice 0.4 does. Check which rows are there"),
     /** The order of a result. */
@@ -40,7 +40,8 @@ public record SplitClaim(
         "had other rows in its blocks, because a query or a view lacks ORDER BY ALL. Check which rows are there, skip this check with deduplicate_insert_select = 'enable_even_for_bad_queries'"),
     /** The sizes of the blocks. */
     SIZES(
-        "had blocks of other sizes. Repeat it with its format and settings, skip this check with deduplicate_insert_select = 'enable_even_for_bad_queries'"),
+        "had blocks of other sizes. Repeat the insert with the same format and settings,"
+            + " skip this check with deduplicate_insert_select = 'enable_even_for_bad_queries'"),
     /** The sizes of the blocks, whatever their sum. A table derives it for each partition. */
     ROWS(
         "had rows for other partitions, another number of rows, or blocks of other sizes. Give other rows another token, skip this check with deduplicate_insert_select = 'enable_even_for_bad_queries'"),
@@ -57,7 +58,8 @@ public record SplitClaim(
     public EngineException refusal() {
       return EngineException.of(
           ErrorCode.DUPLICATE_DATA_PART,
-          "the retry could lose or double rows: an earlier attempt %s, or store all rows again with deduplicate_insert = 'disable'",
+          "the retry could lose or double rows: an earlier attempt %s, or store all rows"
+              + " again with deduplicate_insert = 'disable', which doubles some",
           advice);
     }
   }

@@ -68,7 +68,8 @@ public final class DroppedParts {
         if (lines.indexOf(HEADER) != 0 || listed.size() != lines.size() - 1) {
           throw EngineException.of(
               ErrorCode.UNKNOWN_FORMAT_VERSION,
-              "%s is not a list of dropped parts in format version 1",
+              "%s is damaged, or a newer release wrote it: expected a list of dropped parts in"
+                  + " format version 1",
               directory.describe(name));
         }
         lists.add(new DroppedParts(name, listed));

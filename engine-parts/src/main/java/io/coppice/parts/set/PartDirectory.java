@@ -169,8 +169,8 @@ final class PartDirectory {
     if (found != settings.formatVersion()) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "%s says %s, expected %s as the table's engine is given; the CREATE TABLE is another"
-              + " table's",
+          "%s says %s, but the table's engine needs %s; check that the CREATE TABLE is the"
+              + " one for this directory",
           disk.describe(file),
           new String(found.write(), java.nio.charset.StandardCharsets.US_ASCII),
           new String(settings.formatVersion().write(), java.nio.charset.StandardCharsets.US_ASCII));
@@ -393,8 +393,9 @@ final class PartDirectory {
       PartName first = damaged.get(0);
       throw EngineException.of(
           ErrorCode.TOO_MANY_UNEXPECTED_DATA_PARTS,
-          "%s: %d parts with %d bytes are broken, %s = %d, %s = %d; nothing was moved. The first is"
-              + " %s: %s. If the disk is healthy, move them to %s/ or raise the setting",
+          "%s: %d parts with %d bytes are broken, which exceeds %s = %d or %s = %d;"
+              + " nothing was moved. The first is %s: %s. Check the disk. If it is healthy, move"
+              + " the parts to %s/ or raise the setting; the table then lacks their rows",
           disk.describe(""),
           damaged.size(),
           bytes,

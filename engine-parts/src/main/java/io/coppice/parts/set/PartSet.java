@@ -1222,7 +1222,7 @@ public final class PartSet {
       if (disk.exists(name.text())) {
         throw EngineException.of(
             ErrorCode.DUPLICATE_DATA_PART,
-            "%s already exists and is not a part of this table; inspect it",
+            "%s already exists and is not a part of this table; move that directory away",
             disk.describe(name.text()));
       }
       part.loaded(loaded.at(disk.beside(directory).within(name.text())));
@@ -1260,7 +1260,7 @@ public final class PartSet {
   private void checkFree(PartName name, Collection<Part> rivals, Predicate<Part> among) {
     if (parts.containsKey(name) && among.test(parts.get(name))) {
       throw EngineException.of(
-          ErrorCode.DUPLICATE_DATA_PART, "part %s is here already, %s", name, parts.get(name));
+          ErrorCode.DUPLICATE_DATA_PART, "part %s already exists: %s", name, parts.get(name));
     }
     List<Part> near = new ArrayList<>(rivals);
     for (int i = place(active, name);
@@ -1275,7 +1275,7 @@ public final class PartSet {
       if (other.name().covers(name)) {
         throw EngineException.of(
             ErrorCode.DUPLICATE_DATA_PART,
-            "part %s is covered by %s, which has its rows",
+            "part %s is covered by %s, which already has its rows",
             name,
             other.name());
       }

@@ -173,7 +173,7 @@ public interface BatchWriter extends AutoCloseable {
       case ROW_BINARY_WITH_DEFAULTS ->
           throw EngineException.of(
               ErrorCode.FORMAT_IS_NOT_SUITABLE_FOR_OUTPUT,
-              "format %s is for input; to write, use RowBinary",
+              "format %s can only be read; to write, use RowBinary",
               format);
       case VALUES -> new ValuesWriter(out, schema, options);
       case RAW_BLOB -> new RawBlobWriter(out, schema, options);
@@ -190,7 +190,7 @@ public interface BatchWriter extends AutoCloseable {
       case JSON_AS_OBJECT, JSON_AS_STRING, LINE_AS_STRING ->
           throw EngineException.of(
               ErrorCode.FORMAT_IS_NOT_SUITABLE_FOR_OUTPUT,
-              "format %s is for input; to write a document a line, use TSVRaw",
+              "format %s can only be read; to write one document in each line, use TSVRaw",
               format);
       case NULL -> new NullWriter();
       case NATIVE -> new NativeBatches(out, options, allocator);

@@ -428,7 +428,7 @@ public enum DataFormat {
   static EngineException outputOnly(DataFormat format) {
     return EngineException.of(
         ErrorCode.FORMAT_IS_NOT_SUITABLE_FOR_INPUT,
-        "format %s is for output; to read there are %s",
+        "format %s can only be written; the formats that can be read are %s",
         format.text,
         String.join(
             ", ",
@@ -464,7 +464,7 @@ public enum DataFormat {
             () ->
                 EngineException.of(
                     ErrorCode.UNKNOWN_FORMAT,
-                    "the name %s does not indicate the format; specify it",
+                    "the file name %s does not indicate a format; name the format",
                     name));
       }
     };

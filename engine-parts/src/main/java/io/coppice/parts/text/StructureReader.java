@@ -171,7 +171,7 @@ public final class StructureReader {
   private static String wholeFile(DataFormat format, BufferedInputStream in, String name)
       throws IOException {
     if (!(in instanceof FileStream file)) {
-      throw unknown(format, name, "it is no file");
+      throw unknown(format, name, "it is not a file");
     }
     try (WholeFileFormat.Opened opened = WholeFileFormat.of(format).open(file.path(), name)) {
       return columns(
@@ -186,7 +186,7 @@ public final class StructureReader {
   public static EngineException unknown(DataFormat format, String name, String why) {
     return EngineException.of(
         ErrorCode.CANNOT_EXTRACT_TABLE_STRUCTURE,
-        "the columns of %s can't be inferred from its %s: %s; give them as structure",
+        "the columns of %s can't be inferred from its %s: %s; give them in the argument structure",
         name,
         format.text(),
         why);

@@ -42,7 +42,7 @@ public interface WholeFileFormat {
     bytes.close();
     throw EngineException.of(
         ErrorCode.NOT_IMPLEMENTED,
-        "%s cannot read the row groups of %s",
+        "the reader %s cannot read single row groups of %s",
         getClass().getName(),
         name);
   }

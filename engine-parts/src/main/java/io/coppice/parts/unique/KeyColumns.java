@@ -67,7 +67,8 @@ final class KeyColumns {
       if (rows != 0 && rows != part.granuleCount() && rows != part.granuleCount() + 1) {
         throw EngineException.of(
             ErrorCode.CORRUPTED_DATA,
-            "part %s: the primary index has %d keys, expected %d as there are granules",
+            "part %s: the primary index has %d keys, expected %d as there are granules; the"
+                + " part is damaged",
             part.name(),
             rows,
             part.granuleCount());

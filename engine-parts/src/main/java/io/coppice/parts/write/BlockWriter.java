@@ -526,7 +526,8 @@ final class BlockWriter implements AutoCloseable {
     if (staging.isEmpty() && disk.exists(name.text())) {
       throw EngineException.of(
           ErrorCode.DUPLICATE_DATA_PART,
-          "part %s already exists; build into an empty directory or from another first block",
+          "part %s already exists; build into an empty directory, or begin with a higher"
+              + " block number",
           name.text());
     }
     disk.deleteRecursively(temporary);

@@ -170,7 +170,7 @@ final class InputColumns {
                 () ->
                     EngineException.of(
                         ErrorCode.NO_SUCH_COLUMN_IN_TABLE,
-                        "the input has a column %s, table %s has none; it has %s",
+                        "the input has a column %s, which table %s does not have; it has %s",
                         name,
                         table.name(),
                         String.join(", ", types.keySet())));
@@ -178,7 +178,7 @@ final class InputColumns {
         || column.defaultKind() == DefaultKind.ALIAS) {
       throw EngineException.of(
           ErrorCode.ILLEGAL_COLUMN,
-          "column %s is %s: it is computed and cannot be given",
+          "column %s is %s: it is computed and cannot be given; leave it out of the input",
           name,
           column.defaultKind());
     }
@@ -252,7 +252,8 @@ final class InputColumns {
     if (!wanted.isNullable() && vector.getField().isNullable() && vector.getNullCount() > 0) {
       throw EngineException.of(
           ErrorCode.CANNOT_INSERT_NULL_IN_ORDINARY_COLUMN,
-          "column %s of table %s has NULL in %d of %d rows and is not Nullable",
+          "column %s of table %s has NULL in %d of %d rows and is not Nullable; give those"
+              + " rows a value, or make the column Nullable",
           vector.getName(),
           table.name(),
           vector.getNullCount(),

@@ -37,7 +37,8 @@ public final class NestedSizes {
         if (size != expected) {
           throw EngineException.of(
               ErrorCode.SIZES_OF_ARRAYS_DONT_MATCH,
-              "row %d of %d: column %s has %d elements, expected %d as %s of the same Nested",
+              "row %d of %d: column %s has %d elements, but %d are expected, because %s of the"
+                  + " same Nested has that many",
               row + 1,
               rows,
               columns.get(i).name(),

@@ -186,7 +186,7 @@ public final class PartBuilder implements AutoCloseable {
     if (column.type() == PlainType.NOTHING) {
       throw EngineException.of(
           ErrorCode.DATA_TYPE_CANNOT_BE_USED_IN_TABLES,
-          "column %s has type Nothing, which is not stored",
+          "column %s has type Nothing, which cannot be stored; give it another type",
           column.name());
     }
     for (Encoding.Substream stream :

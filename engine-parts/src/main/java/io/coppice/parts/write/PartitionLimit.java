@@ -29,9 +29,9 @@ public record PartitionLimit(long most, boolean refusing) {
     EngineException refusal =
         EngineException.of(
             ErrorCode.TOO_MANY_PARTS,
-            "a block of %d rows for table %s has rows of %d partitions, which would be as many"
-                + " parts, expected at most %d; choose a coarser partition key, insert rows in its"
-                + " order, or raise max_partitions_per_insert_block",
+            "an insert of %d rows into table %s would write %d partitions, each as its own"
+                + " part, but at most %d are allowed; choose a coarser partition key, sort the"
+                + " rows by it, or raise max_partitions_per_insert_block",
             rows,
             table,
             partitions,

@@ -87,8 +87,8 @@ public final class TableKeys {
       if (key.expression().type().nullable() && !table.settings().allowNullableKey()) {
         throw EngineException.of(
             ErrorCode.ILLEGAL_COLUMN,
-            "table %s: the sorting key has a Nullable element %s; set allow_nullable_key = 1 to"
-                + " have it",
+            "table %s: the sorting key has a Nullable element %s; set allow_nullable_key = 1"
+                + " to allow it",
             table.name(),
             key.expression().text());
       }

@@ -58,7 +58,7 @@ public final class TtlExpression {
           rule.expression().text(),
           type.text(),
           type.bare().isDateOrInstant()
-              ? ". Declare its column NOT NULL, or give NULL a time with ifNull"
+              ? ". Declare the column NOT NULL, or replace NULL with a time by ifNull"
               : "");
     }
     return new TtlExpression(

@@ -114,7 +114,7 @@ public final class RecordInput {
         if (buffer.length >= MAX_RECORD_BYTES) {
           throw EngineException.of(
               ErrorCode.TOO_LARGE_STRING_SIZE,
-              "line %d: a row of more than %d bytes; is the format right?",
+              "line %d: a row of more than %d bytes; check that the format is the right one",
               line,
               MAX_RECORD_BYTES);
         }

@@ -678,7 +678,8 @@ public abstract class ValueParser {
     if (settings.is(FormatSetting.REQUIRE_VALUES) && !settings.is(FormatSetting.NULL_AS_DEFAULT)) {
       throw EngineException.of(
           ErrorCode.CANNOT_INSERT_NULL_IN_ORDINARY_COLUMN,
-          "null is no value of type %s",
+          "null is not a value of type %s; make the type Nullable, or set"
+              + " input_format_null_as_default = 1",
           type.text());
     }
   }

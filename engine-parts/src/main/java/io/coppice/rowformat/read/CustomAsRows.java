@@ -88,7 +88,7 @@ public final class CustomAsRows extends InputStream {
             || layout.settings().is(FormatSetting.CSV_SINGLE_QUOTES))) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "%s: CustomSeparated is read only with the default quotes of CSV",
+          "%s: CustomSeparated can only be read with the default quotes of CSV",
           name);
     }
     ahead =

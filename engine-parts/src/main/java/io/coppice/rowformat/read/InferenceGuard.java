@@ -108,7 +108,7 @@ final class InferenceGuard {
         && changes(new String(bytes, from, size, StandardCharsets.ISO_8859_1))) {
       throw EngineException.of(
           ErrorCode.INCORRECT_DATA,
-          "the type would change the value '%s'",
+          "the inferred type would change the value '%s'",
           TextCursor.shown(bytes, from, to));
     }
   }

@@ -120,7 +120,8 @@ final class InputColumn {
       }
       throw EngineException.of(
           ErrorCode.ILLEGAL_COLUMN,
-          "column %s of table %s is %s: it is computed and cannot be given",
+          "column %s of table %s is %s: it is computed and cannot be given; leave it out"
+              + " of the input",
           name,
           table.name(),
           kind);
@@ -146,7 +147,8 @@ final class InputColumn {
           && missing.test(column.name())) {
         throw EngineException.of(
             ErrorCode.CANNOT_INSERT_NULL_IN_ORDINARY_COLUMN,
-            "the input has no value for column %s, which is NOT NULL; %s = 0 stores the default of its type",
+            "the input has no value for column %s, which is NOT NULL; give it a value, or"
+                + " set %s = 0 to store the default of its type",
             column.name(),
             FormatSetting.REQUIRE_VALUES.text());
       }
@@ -182,7 +184,7 @@ final class InputColumn {
             .collect(java.util.stream.Collectors.joining(", "));
     return EngineException.of(
         code,
-        "the input has a column %s, table %s has none of that name; it has %s%s",
+        "the input has a column %s, which table %s does not have; it has %s%s",
         name,
         table.name(),
         names,

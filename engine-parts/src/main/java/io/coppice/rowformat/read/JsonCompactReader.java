@@ -106,7 +106,7 @@ public final class JsonCompactReader extends RowReader {
       return;
     }
     if (types.size() != names.size()) {
-      throw at(0, names.size() + " names, then " + types.size() + " types");
+      throw at(0, "the header has " + names.size() + " names, but " + types.size() + " types");
     }
     for (int i = 0; i < types.size(); i++) {
       if (places.get(i).isPresent()) {
@@ -115,7 +115,7 @@ public final class JsonCompactReader extends RowReader {
           throw at(
               0,
               String.format(
-                  "column %s has type %s, table %s has it as %s",
+                  "column %s has type %s in the input, but table %s has it as %s",
                   column.name(), types.get(i), table.name(), column.type().text()));
         }
       }

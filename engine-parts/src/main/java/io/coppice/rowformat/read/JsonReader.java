@@ -131,7 +131,8 @@ public final class JsonReader extends RowReader {
     if (documents ? !type.isJson() : type != PlainType.STRING) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "format %s fills one column of type %s, and %s has %s; name that column after the table",
+          "format %s fills one column of type %s, and %s has %s; name such a column in"
+              + " brackets after the table's name",
           format,
           documents ? "JSON" : "String",
           table.name(),
@@ -272,11 +273,11 @@ public final class JsonReader extends RowReader {
       } else if (b == 0xEF && input.at(i + 1) == 0xBB && input.at(i + 2) == 0xBF) {
         i += 3; // the byte order mark of a file that was appended
       } else if (skipsBadRows()) {
-        badRows.skipLine(at(i, "expected an object in braces, one a row"));
+        badRows.skipLine(at(i, "expected one JSON object in braces for each row"));
         input.consumeLine(i);
         i = 0;
       } else {
-        throw at(i, "expected an object in braces, one a row");
+        throw at(i, "expected one JSON object in braces for each row");
       }
     }
     return false;

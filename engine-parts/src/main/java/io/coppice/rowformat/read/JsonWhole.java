@@ -200,7 +200,7 @@ public final class JsonWhole {
         && !reader.options.settings().inferred()) {
       throw EngineException.of(
           ErrorCode.INCORRECT_DATA,
-          "%s: column %s has type %s, table %s has it as %s",
+          "%s: column %s has type %s in the input, but table %s has it as %s",
           reader.name,
           column.name(),
           type,

@@ -370,7 +370,7 @@ public final class SeparatedReader implements BatchReader {
       return;
     }
     if (types.size() != names.size()) {
-      throw at(0, names.size() + " names, then " + types.size() + " types");
+      throw at(0, "the header has " + names.size() + " names, but " + types.size() + " types");
     }
     for (int i = 0; i < names.size(); i++) {
       Optional<ColumnDefinition> column = table.column(names.get(i));
@@ -385,7 +385,7 @@ public final class SeparatedReader implements BatchReader {
           throw at(
               0,
               String.format(
-                  "column %s has type %s, table %s has it as %s",
+                  "column %s has type %s in the input, but table %s has it as %s",
                   names.get(i), types.get(i), table.name(), column.get().type().text()));
         }
       }

@@ -139,7 +139,8 @@ public final class TextStructure {
     List<Text> first = rows.get(0);
     if (format.types()) {
       if (rows.size() < 2 || rows.get(1).size() != first.size()) {
-        throw StructureReader.unknown(format, name, "it has not as many types as names");
+        throw StructureReader.unknown(
+            format, name, "its header has a different number of types than names");
       }
       return StructureReader.columns(
           first.stream().map(Text::text).toList(), rows.get(1).stream().map(Text::text).toList());
@@ -440,7 +441,10 @@ public final class TextStructure {
     if (input.at(0) != (hasObjects() ? '{' : '[')) {
       throw new TextCursor()
           .on(input.bytes(), input.start(), input.start() + input.size())
-          .error(hasObjects() ? "expected an object, one a row" : "expected an array, one a row");
+          .error(
+              hasObjects()
+                  ? "expected one JSON object for each row"
+                  : "expected one JSON array for each row");
     }
     return input.afterBrackets(
         0, false, name, skipsBadRows ? RowReader.nextRowStart(input) : Integer.MAX_VALUE);

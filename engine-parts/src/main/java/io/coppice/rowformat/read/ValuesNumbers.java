@@ -38,7 +38,7 @@ final class ValuesNumbers {
     if (wide || digits.precision() > FLOAT_DIGITS) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "the number %s may have had more digits than are kept of it; write it in quotes",
+          "the number %s may have lost digits when it was parsed as a float; write it in quotes",
           value.text());
     }
     return new Literal.StringLiteral((negated ? digits.negate() : digits).toPlainString());

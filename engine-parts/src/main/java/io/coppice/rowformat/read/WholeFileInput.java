@@ -117,7 +117,8 @@ public final class WholeFileInput implements BatchReader {
         && table.columns().stream().anyMatch(c -> c.name().startsWith(column + "."))) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "%s: column %s is a Nested of table %s, whose arrays are not taken apart",
+          "%s: column %s is a Nested of table %s, which cannot be filled from one input"
+              + " column; give each of its arrays as its own column",
           name,
           column,
           table.name());

@@ -63,7 +63,7 @@ public final class JsonRowsWriter extends RowTextWriter {
         && (nameColumn < 0 || !types.get(nameColumn).matches("(LowCardinality\\()?String\\)?"))) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "%s = '%s' is no String column of the result",
+          "%s = '%s' does not name a String column of the result",
           FormatSetting.JSON_OBJECT_NAME.text(),
           named);
     }

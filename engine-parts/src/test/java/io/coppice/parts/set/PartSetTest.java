@@ -118,7 +118,7 @@ class PartSetTest {
     assertThat(active(load(disk, monthly))).containsExactly("20261001_20261031_1_1_0");
     assertThatThrownBy(() -> load(disk))
         .isInstanceOf(EngineException.class)
-        .hasMessageContaining("format_version.txt says 0, expected 1");
+        .hasMessageContaining("format_version.txt says 0, but the table's engine needs 1");
   }
 
   /** Regression: a merged part that could not be renamed back kept its name and its blocks. */
@@ -313,7 +313,7 @@ class PartSetTest {
     PartSet set = load(disk);
     Part part = set.prepare(build(disk, "tmp_insert_1", 3, allocator), name("all_1_1_0"));
     assertThatThrownBy(() -> set.add("tmp_insert_1/x", name("all_1_1_0")))
-        .hasMessageContaining("here already");
+        .hasMessageContaining("already exists");
     set.rollback(part);
     assertThat(states(set)).containsExactly("all_1_1_0 OUTDATED");
     assertThat(new PartCleaner(set, 10).run().deleted()).isEqualTo(1);

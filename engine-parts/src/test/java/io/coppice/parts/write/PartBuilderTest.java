@@ -138,7 +138,7 @@ class PartBuilderTest {
                       allocator))
           .isInstanceOfSatisfying(
               EngineException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.NOT_IMPLEMENTED))
-          .hasMessageContainingAll("column j", "not written", "no part")
+          .hasMessageContainingAll("column j", "cannot write")
           .hasMessageNotContaining("read");
     }
   }
@@ -285,7 +285,7 @@ class PartBuilderTest {
 
     assertThatThrownBy(() -> build(table, uint32("id", 1), array("n.a", 2), array("n.b", 1)))
         .isInstanceOf(EngineException.class)
-        .hasMessageContaining("column n.b has 1 elements, expected 2 as n.a");
+        .hasMessageContaining("column n.b has 1 elements, but 2 are expected, because n.a");
   }
 
   private FieldVector array(String name, int size) {

@@ -234,7 +234,7 @@ public final class DefinitionRules {
         access.require(Privilege.INSERT, path(name));
       }
       if (elsewhere) {
-        queries.requireReadable(rows.body(), "the other servers would not apply it");
+        queries.requireReadable(rows.body(), "the other servers would not apply that policy");
       }
     }
     contents(create);
@@ -409,7 +409,10 @@ public final class DefinitionRules {
   public static void requirePrivilege(
       Permissions access, List<String> path, Alter.Command command) {
     if (!COMMANDS.containsKey(command.getClass())) {
-      throw access.denied("no rule says who may run " + command.getClass().getSimpleName());
+      throw access.denied(
+          "the command "
+              + command.getClass().getSimpleName()
+              + " has no rule for access rights, so it is refused");
     }
     Need need = COMMANDS.get(command.getClass()).apply(command);
     if (need.columns().isEmpty()) {
@@ -446,7 +449,7 @@ public final class DefinitionRules {
             .anyMatch(one -> Expressions.any(one, Expression.Identifier.class::isInstance));
     if (!expressions.isEmpty()) {
       queries.requireReadable(
-          ofColumns ? read : Trees.withoutSource(read), "a mutation would not apply it");
+          ofColumns ? read : Trees.withoutSource(read), "a mutation would not apply that policy");
       ReadGuard.requireRightsApplyInTransaction(context, table);
     }
   }

@@ -61,7 +61,7 @@ record BrokenRowsFunction(Context context, DistributedStorage table, List<List<S
     if (!(context.engine().storage(EngineObjects.name(name, context.database()))
         instanceof DistributedStorage table)) {
       throw EngineException.of(
-          ErrorCode.BAD_ARGUMENTS, "%s: %s is no Distributed table", NAME, name);
+          ErrorCode.BAD_ARGUMENTS, "%s: %s is not a Distributed table; name one", NAME, name);
     }
     return new BrokenRowsFunction(
         context, table, alias.map(one -> List.of(List.of(one))).orElse(List.of()));

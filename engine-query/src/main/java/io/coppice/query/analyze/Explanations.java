@@ -70,7 +70,7 @@ public final class Explanations {
 
   private Rows explain(Explain explain, QueryPlanner planner, Runner runner) throws IOException {
     if (!(explain.statement() instanceof Query query)) {
-      throw refused("EXPLAIN of another statement than a query");
+      throw refused("EXPLAIN of a statement other than a query");
     }
     ExplainOptions options = ExplainOptions.of(explain);
     return switch (explain.kind()) {
@@ -103,7 +103,10 @@ public final class Explanations {
   }
 
   private static EngineException refused(String what) {
-    return EngineException.of(ErrorCode.NOT_IMPLEMENTED, "%s: this is not supported", what);
+    return EngineException.of(
+        ErrorCode.NOT_IMPLEMENTED,
+        "%s: this is not supported; docs/reference/statements.md has the supported forms",
+        what);
   }
 
   private Rows lines(List<String> lines) {

@@ -81,7 +81,7 @@ final class FillAnalyzer {
       int column = columns.get(i);
       Optional<Select.Fill> fill = order.get(i).fill();
       if (fill.isPresent() && columns.indexOf(column) < i) {
-        throw invalid("a filled column stands twice in ORDER BY");
+        throw invalid("a filled column appears twice in ORDER BY; list it once");
       } else if (fill.isPresent()) {
         axes.add(axis(column, order.get(i).descending() ? -1 : 1, fill.get()));
       } else if (axes.isEmpty() && bySeries) {
@@ -116,13 +116,19 @@ final class FillAnalyzer {
     String name = outputs.get(sorted).column().name();
     Expression written = element.expression().bare();
     if (written instanceof Identifier key && interpolated.contains(key.name())) {
-      throw invalid(key.name() + " is in ORDER BY and in INTERPOLATE");
+      throw invalid(
+          key.name()
+              + " cannot be both in ORDER BY and in INTERPOLATE; remove it from INTERPOLATE");
     }
     return !interpolated.contains(name)
         ? sorted
         : copiesOf(sorted, interpolated)
             .findFirst()
-            .orElseThrow(() -> invalid(name + " is in ORDER BY and in INTERPOLATE"));
+            .orElseThrow(
+                () ->
+                    invalid(
+                        name
+                            + " cannot be both in ORDER BY and in INTERPOLATE; remove it from INTERPOLATE"));
   }
 
   private static EngineException invalid(String why) {
@@ -133,7 +139,7 @@ final class FillAnalyzer {
     DataType type = outputs.get(column).column().type().bare();
     boolean time = type.isInstant() || type == PlainType.DATE || type == PlainType.DATE32;
     if (!(time || type.isNumber()) || type == PlainType.BOOL || type == PlainType.BFLOAT16) {
-      throw invalid("only numbers, dates and times are filled, and no " + type.text());
+      throw invalid("only numbers, dates and times can be filled, not " + type.text());
     }
     Number from =
         fill.from().map(bound -> bound(bound, type, time, RoundingMode.DOWN)).orElse(null);
@@ -141,7 +147,7 @@ final class FillAnalyzer {
     RoundingMode onward = direction > 0 ? RoundingMode.CEILING : RoundingMode.FLOOR;
     Number to = fill.to().map(bound -> bound(bound, type, time, onward)).orElse(null);
     if (fill.from().isPresent() && fill.staleness().isPresent()) {
-      throw invalid("FROM and STALENESS exclude each other");
+      throw invalid("FROM and STALENESS exclude each other; give one of them");
     }
     FillAxis axis =
         new FillAxis(
@@ -153,14 +159,14 @@ final class FillAnalyzer {
             step(fill.step().orElse(Literal.IntegerLiteral.of(direction)), type, direction),
             fill.staleness().map(distance -> step(distance, type, direction)).orElse(null));
     if (from != null && to != null && axis.before(to, from)) {
-      throw invalid("TO comes before FROM in the order of the column");
+      throw invalid("TO comes before FROM in the order of the column; swap them");
     }
     return axis;
   }
 
   private DataType typeOf(Expression constant) {
     if (Trees.hasColumns(constant)) {
-      throw invalid(constant.text() + " is no constant");
+      throw invalid(constant.text() + " must be a constant");
     }
     return context.compiler(Map.of()).typeOf(constant).bare();
   }
@@ -186,7 +192,7 @@ final class FillAnalyzer {
     DataType given = typeOf(constant);
     Number value = value(constant, given);
     if (value == null || !Double.isFinite(value.doubleValue())) {
-      throw invalid(constant.text() + " is no finite number");
+      throw invalid(constant.text() + " must be a finite number");
     }
     BigDecimal exact =
         value instanceof BigInteger whole
@@ -218,7 +224,10 @@ final class FillAnalyzer {
       throw invalid("a step of type " + given.text() + " does not fit the type " + type.text());
     }
     if (!(value(size, PlainType.FLOAT64).doubleValue() * direction > 0)) {
-      throw invalid("the step " + size.text() + " does not go in the order of the column");
+      throw invalid(
+          "the step "
+              + size.text()
+              + " goes against the column's direction; it must be positive for ASC and negative for DESC");
     }
     if (given instanceof DataType.IntervalType interval) {
       DataType.IntervalType.Unit unit = interval.unit();
@@ -298,7 +307,7 @@ final class FillAnalyzer {
             ErrorCode.UNKNOWN_IDENTIFIER, "INTERPOLATE: SELECT has no column %s", one.alias());
       }
       if (values.containsKey(column)) {
-        throw invalid(one.alias() + " is twice in INTERPOLATE");
+        throw invalid(one.alias() + " appears twice in INTERPOLATE; list it once");
       }
       values.put(column, Expressions.renamed(names.resolve(one.inner()), places));
     }

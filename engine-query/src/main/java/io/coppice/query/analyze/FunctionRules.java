@@ -77,7 +77,11 @@ final class FunctionRules {
   private static FunctionCall allowed(FunctionCall call, FunctionCall corrected, String rules) {
     if (rules.equals(CorrectedCalls.THROW) && !corrected.equals(call)) {
       throw EngineException.of(
-          ErrorCode.BAD_ARGUMENTS, "the result of %s depends on %s", call.name(), KEY);
+          ErrorCode.BAD_ARGUMENTS,
+          "the result of %s depends on the setting %s, which is 'throw'; set it to the"
+              + " rules that you want",
+          call.name(),
+          KEY);
     }
     return corrected;
   }

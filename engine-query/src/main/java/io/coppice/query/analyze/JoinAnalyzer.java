@@ -87,7 +87,7 @@ final class JoinAnalyzer {
       if (source.alias().isPresent() && !aliases.add(source.alias().get())) {
         throw EngineException.of(
             ErrorCode.MULTIPLE_EXPRESSIONS_FOR_ALIAS,
-            "two tables have the alias %s",
+            "two tables have the alias %s; give one of them another alias",
             source.alias().get());
       }
     }
@@ -99,7 +99,7 @@ final class JoinAnalyzer {
           // The standard leaves out the tables before the comma, and USING does not.
           throw new EngineException(
               ErrorCode.NOT_IMPLEMENTED,
-              "NATURAL JOIN behind a comma needs standard_sql; write USING");
+              "NATURAL JOIN after a comma needs standard_sql; write JOIN … USING instead");
         }
         table(table);
       } else {
@@ -135,7 +135,7 @@ final class JoinAnalyzer {
       if (kind != Join.Kind.INNER) {
         throw EngineException.of(
             ErrorCode.NOT_IMPLEMENTED,
-            "ANY %s JOIN is not supported with %s = 1",
+            "ANY %s JOIN is not supported with %s = 1; set it to 0",
             kind,
             QueryKeys.ANY_JOIN_DISTINCT_RIGHT_TABLE_KEYS);
       }
@@ -214,7 +214,7 @@ final class JoinAnalyzer {
     if (Set.copyOf(common).size() < common.size()) {
       throw EngineException.of(
           ErrorCode.AMBIGUOUS_IDENTIFIER,
-          "NATURAL JOIN: the left side has one of the columns %s twice",
+          "NATURAL JOIN: the left side has one of the columns %s twice; write JOIN … ON instead",
           String.join(", ", new LinkedHashSet<>(common)));
     }
     return new Join.Table(
@@ -245,7 +245,10 @@ final class JoinAnalyzer {
     if (join.kind() == Join.Kind.FULL && strictness != Join.Strictness.ALL
         || join.kind() == Join.Kind.RIGHT && strictness == Join.Strictness.ASOF) {
       throw EngineException.of(
-          ErrorCode.NOT_IMPLEMENTED, "%s %s JOIN is not supported", strictness, join.kind());
+          ErrorCode.NOT_IMPLEMENTED,
+          "%s %s JOIN is not supported; docs/sql/joins.md lists the supported joins",
+          strictness,
+          join.kind());
     }
     return strictness;
   }
@@ -255,7 +258,8 @@ final class JoinAnalyzer {
     AggregatePlan.refuseAggregates(resolved, "JOIN ON");
     if (ArrayExpansions.in(resolved)) {
       throw new EngineException(
-          ErrorCode.INVALID_JOIN_ON_EXPRESSION, "arrayJoin has no meaning in JOIN ON");
+          ErrorCode.INVALID_JOIN_ON_EXPRESSION,
+          "arrayJoin cannot be used in JOIN ON; use it in a subquery, or use ARRAY JOIN");
     }
     Conditions.compile(context, typed(resolved), scope.types());
     return resolved;
@@ -292,7 +296,8 @@ final class JoinAnalyzer {
             () ->
                 EngineException.of(
                     ErrorCode.NO_COMMON_TYPE,
-                    "USING: column %s has types %s and %s",
+                    "USING: column %s has the types %s and %s on the two sides, which have no common"
+                        + " type; write ON with a CAST",
                     name,
                     a.text(),
                     b.text()));

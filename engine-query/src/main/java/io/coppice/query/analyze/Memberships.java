@@ -201,7 +201,8 @@ final class Memberships {
     if (!Effects.isRepeatable(value)) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "%s would be computed anew for each member; compute it in a subquery",
+          "%s is not deterministic, and would be computed again for each member of the"
+              + " list; compute it in a subquery",
           value.text());
     }
     Set<String> taken = new HashSet<>(columns);

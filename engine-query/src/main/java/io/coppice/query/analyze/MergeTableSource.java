@@ -114,7 +114,9 @@ final class MergeTableSource extends DeclaredSource {
     if (before.isPresent()) {
       throw new EngineException(
           ErrorCode.NOT_IMPLEMENTED,
-          "FINAL with PREWHERE is not supported for this table, nor with a row policy outside the keys of rows that it combines; use WHERE, or put the policy on its members");
+          "FINAL on this Merge table is not supported with PREWHERE, nor with a row policy"
+              + " on columns outside the sorting key; use WHERE, or put the policy on the"
+              + " underlying tables");
     }
     return new MergeTableSource(this);
   }

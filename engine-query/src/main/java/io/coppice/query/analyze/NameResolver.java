@@ -374,7 +374,8 @@ public final class NameResolver {
   /** Names a window. It may extend one that was named before. */
   void window(String name, Window window) {
     if (windows.put(name, WindowAnalyzer.complete(window, windows)) != null) {
-      throw EngineException.of(ErrorCode.BAD_ARGUMENTS, "two windows are named %s", name);
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS, "two windows are named %s; rename one of them", name);
     }
   }
 
@@ -483,7 +484,7 @@ public final class NameResolver {
     if (type == null || !type.bare().isTuple() || aliases.containsKey(column)) {
       throw EngineException.of(
           ErrorCode.UNKNOWN_IDENTIFIER,
-          "%s.*: nothing is named %s here, as a table or a column of tuples",
+          "%s.*: there is no table, and no column of tuples, named %s here",
           column,
           column);
     }
@@ -495,7 +496,9 @@ public final class NameResolver {
 
   private List<Expression> elements(TupleExpansion expansion) {
     if (!bound.isEmpty()) {
-      throw EngineException.of(ErrorCode.NOT_IMPLEMENTED, "untuple in a lambda is not supported");
+      throw EngineException.of(
+          ErrorCode.NOT_IMPLEMENTED,
+          "untuple in a lambda is not supported; read the elements with tupleElement");
     }
     Expression tuple = Trees.withEmptySets(resolve(expansion.tuple()));
     ExpressionCompiler compiler = subqueries.compiler(source.types());
@@ -696,7 +699,8 @@ public final class NameResolver {
         && subqueries.knows(TableName.of(name.name()))) {
       throw EngineException.of(
           ErrorCode.AMBIGUOUS_IDENTIFIER,
-          "%s behind IN names a column and a table; write = for the column, or a subquery",
+          "%s after IN names both a column and a table; write = for the column, or a"
+              + " subquery for the table",
           name.text());
     }
     return counted(compared);
@@ -861,7 +865,7 @@ public final class NameResolver {
         if (!(arguments.get(1).bare() instanceof Subquery rows)
             || !Memberships.isIn(call)
             || subqueries.isRewritten()) {
-          throw Unnesting.refused("behind IN");
+          throw Unnesting.refused("after IN");
         }
         if (memberships().matchesNull(left)) {
           throw NullMembers.refused("a correlated subquery beside a Nullable value");
@@ -956,7 +960,7 @@ public final class NameResolver {
     if (!AggregateFunctions.known(chosen)) {
       throw EngineException.of(
           ErrorCode.UNKNOWN_AGGREGATE_FUNCTION,
-          "%s = '%s' is no aggregate function",
+          "%s = '%s' does not name an aggregate function; use one such as uniqExact",
           QueryKeys.COUNT_DISTINCT_IMPLEMENTATION,
           chosen);
     }

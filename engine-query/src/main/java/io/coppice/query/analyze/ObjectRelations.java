@@ -119,7 +119,7 @@ final class ObjectRelations {
     List<String> path = context.accessPath(view.name());
     context.access().require(Privilege.SELECT, path);
     ReadGuard.requireRestrictionsApply(context, view.name());
-    context.access().unfiltered("a view with parameters can't apply it").rowFilter(path);
+    context.access().unfiltered("a view with parameters can't apply that policy").rowFilter(path);
     if (context.access().isUnfiltered()) {
       throw context.access().deniedAll("a view with parameters in a stored or forwarded query");
     }
@@ -161,7 +161,9 @@ final class ObjectRelations {
     String name = parameter.name().orElseThrow();
     if (!values.containsKey(name)) {
       throw EngineException.of(
-          ErrorCode.UNKNOWN_QUERY_PARAMETER, "parameter %s of the view has no value", name);
+          ErrorCode.UNKNOWN_QUERY_PARAMETER,
+          "parameter %s of the view has no value; pass it as view(parameter = value)",
+          name);
     }
     DataType type = parameter.type().orElseThrow();
     Expression given =

@@ -98,7 +98,8 @@ public final class QualifiedNames extends TableRewriter {
     if (ofSession.isPresent()) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "table %s belongs to this session, and %s can't read it",
+          "table %s is a temporary table of this session, so %s can't read it; use an"
+              + " ordinary table",
           ofSession.get().text(),
           reader);
     }

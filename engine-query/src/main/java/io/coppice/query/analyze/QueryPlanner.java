@@ -219,7 +219,7 @@ public final class QueryPlanner {
         || QueryKeys.OFFSET.in(context.settings()) > 0) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "%s is not supported beside WITH TIES, or the settings limit and offset",
+          "%s is not supported together with WITH TIES, or with the settings limit and offset",
           QueryKeys.EXACT_ROWS_BEFORE_LIMIT);
     }
     QueryPlanner names = with(select.with());
@@ -290,7 +290,10 @@ public final class QueryPlanner {
   /** The rows of a query up to the stage that another server asks for. */
   public Rows plan(Query.Body body, StagedSelect.Request request) throws IOException {
     if (!(body instanceof Select select)) {
-      throw new EngineException(ErrorCode.NOT_IMPLEMENTED, "a UNION can only be run to its end");
+      throw new EngineException(
+          ErrorCode.NOT_IMPLEMENTED,
+          "another server has asked for an intermediate stage of a UNION, which is not"
+              + " supported; put the UNION into a subquery");
     }
     StagedSelect staged;
     try (Analysis analysis = new Analysis(false)) {
@@ -587,7 +590,7 @@ public final class QueryPlanner {
     if (names.size() != columns.size()) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "there are %d names for the %d columns of a query",
+          "%d column names are given for a query with %d columns; give one name for each column",
           names.size(),
           columns.size());
     }

@@ -397,7 +397,7 @@ public final class ReadGuard {
                       e.code(),
                       e.code() == ErrorCode.CANNOT_RESTORE_TABLE
                           ? "it needs a table whose RESTORE was unfinished"
-                          : "try its condition in a WHERE"),
+                          : "test its condition in a WHERE clause to see the error"),
               e);
     }
   }

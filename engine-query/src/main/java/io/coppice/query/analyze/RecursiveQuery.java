@@ -104,7 +104,8 @@ final class RecursiveQuery {
     }
     throw EngineException.of(
         ErrorCode.NO_COMMON_TYPE,
-        "the types of the recursive query %s change with every step; give them by CAST",
+        "the types of the recursive query %s change with every step; fix them with CAST"
+            + " in its first SELECT",
         element.name());
   }
 
@@ -136,7 +137,8 @@ final class RecursiveQuery {
     if (depth > most) {
       throw EngineException.of(
           ErrorCode.TOO_DEEP_RECURSION,
-          "the recursive query %s takes more than %s = %d steps",
+          "the recursive query %s takes more than %s = %d steps; check its end condition,"
+              + " or raise the setting",
           element.name(),
           QueryKeys.MAX_RECURSIVE_CTE_EVALUATION_DEPTH,
           most);

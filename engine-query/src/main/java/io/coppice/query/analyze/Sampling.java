@@ -40,7 +40,8 @@ record Sampling(Select.Ratio ratio, Optional<Select.Ratio> offset, Expression ke
     if (key.isEmpty()) {
       throw EngineException.of(
           ErrorCode.SAMPLING_NOT_SUPPORTED,
-          "SAMPLE: what is read has no sampling key; a table has one by SAMPLE BY");
+          "SAMPLE needs a table with a sampling key, and this source has none; add SAMPLE"
+              + " BY to the table, or leave SAMPLE out");
     }
     long rows =
         countsRows(sample.ratio()) || sample.offset().filter(Sampling::countsRows).isPresent()

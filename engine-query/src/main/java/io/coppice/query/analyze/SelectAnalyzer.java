@@ -229,7 +229,8 @@ final class SelectAnalyzer {
     rawItems = select.items().stream().flatMap(item -> names.expand(item).stream()).toList();
     if (rawItems.isEmpty()) {
       throw EngineException.of(
-          ErrorCode.EMPTY_LIST_OF_COLUMNS_PASSED, "SELECT names no column that there is");
+          ErrorCode.EMPTY_LIST_OF_COLUMNS_PASSED,
+          "the SELECT list matches no column; check its patterns and EXCEPT");
     }
     return rawItems.stream().map(names::resolveItem).toList();
   }
@@ -601,7 +602,8 @@ final class SelectAnalyzer {
     if (place.signum() == 0 || place.abs().compareTo(BigInteger.valueOf(items.size())) > 0) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "position %s is not one of the %d columns of SELECT",
+          "the position %s in ORDER BY or a similar clause is not one of the %d columns of"
+              + " the SELECT list",
           place,
           items.size());
     }

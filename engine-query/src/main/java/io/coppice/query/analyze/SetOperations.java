@@ -110,7 +110,8 @@ final class SetOperations {
     if (left.columns().size() != right.columns().size()) {
       throw EngineException.of(
           ErrorCode.INTERSECT_OR_EXCEPT_RESULT_STRUCTURES_MISMATCH,
-          "the queries of INTERSECT or EXCEPT give %d and %d columns",
+          "the queries of INTERSECT or EXCEPT return %d and %d columns; both must return"
+              + " the same number",
           left.columns().size(),
           right.columns().size());
     }
@@ -202,7 +203,7 @@ final class SetOperations {
       if (given.size() != columns.size()) {
         throw EngineException.of(
             ErrorCode.UNION_ALL_RESULT_STRUCTURES_MISMATCH,
-            "the queries of a UNION give %d and %d columns",
+            "the queries of a UNION return %d and %d columns; all must return the same number",
             columns.size(),
             given.size());
       }

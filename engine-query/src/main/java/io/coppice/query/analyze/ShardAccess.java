@@ -65,8 +65,8 @@ public final class ShardAccess
     if (context.distributedDepth() >= (most == 0 ? DEEPEST : Math.min(most, DEEPEST))) {
       throw EngineException.of(
           ErrorCode.TOO_LARGE_DISTRIBUTED_DEPTH,
-          "the query has been passed on %d times, as often as max_distributed_depth allows; do"
-              + " Distributed tables point at each other?",
+          "the query has been forwarded %d times, which is max_distributed_depth; check"
+              + " that Distributed tables do not point to each other",
           context.distributedDepth());
     }
     return new ShardContext(
@@ -149,7 +149,7 @@ public final class ShardAccess
   @Override
   public void requireShippable(Query.Body query) {
     StoredQueries.requireUnfiltered(
-        context, query, "the shards would not apply it; use GLOBAL IN or GLOBAL JOIN");
+        context, query, "the shards would not apply that policy; use GLOBAL IN or GLOBAL JOIN");
   }
 
   @Override

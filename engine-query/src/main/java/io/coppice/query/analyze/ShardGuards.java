@@ -146,7 +146,9 @@ public final class ShardGuards {
         && !ClusterKeys.PREFER_GLOBAL_IN_AND_JOIN.in(context.settings())) {
       throw context
           .access()
-          .denied("the shards can't join a table that may be read only in part; use GLOBAL JOIN");
+          .denied(
+              "the shards can't join a table of which the user may read only some rows or"
+                  + " columns; use GLOBAL JOIN");
     }
     return true;
   }
@@ -165,7 +167,8 @@ public final class ShardGuards {
           .isPresent()) {
         throw new EngineException(
             ErrorCode.SET_SIZE_LIMIT_EXCEEDED,
-            "the set of a row policy is too large to be sent to the shards");
+            "the set of a row policy is too large to be sent to the shards; make the"
+                + " policy's subquery return fewer rows");
       }
       prewhere = guard.restrictedBeforeFinal(prewhere, searches);
       where = guard.restricted(where, searches);

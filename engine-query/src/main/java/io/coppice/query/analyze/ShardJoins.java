@@ -75,8 +75,9 @@ final class ShardJoins {
     }
     throw new EngineException(
         ErrorCode.NOT_IMPLEMENTED,
-        "a RIGHT, FULL or ANY INNER join with the same rows for all shards runs on the initiator, which can't join the shards' own tables;"
-            + " write GLOBAL for each join, or put the others into a subquery");
+        "a RIGHT, FULL or ANY INNER join whose right side is the same for all shards"
+            + " must run on the initiator, which can't join the shards' local tables; write"
+            + " GLOBAL for each join, or put the other joins into a subquery");
   }
 
   private static boolean marksRight(Context context, Join.Table join) {

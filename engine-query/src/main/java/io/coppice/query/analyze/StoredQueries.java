@@ -73,7 +73,8 @@ public final class StoredQueries {
   public void checkForHosts(CreateTable.Source.View view) {
     if (!access.reachesAll() && !QueryTables.isParameterized(view.body())) {
       ViewQuery checked = ViewQuery.of(context.checkingView(), view.body());
-      requireUnfiltered(checked.context(), checked.body(), "the other servers would not apply it");
+      requireUnfiltered(
+          checked.context(), checked.body(), "the other servers would not apply that policy");
     }
   }
 

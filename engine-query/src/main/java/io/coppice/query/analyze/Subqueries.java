@@ -294,7 +294,7 @@ public final class Subqueries implements AutoCloseable {
         if (value != null || rows.batchRows() > 1) {
           throw EngineException.of(
               ErrorCode.INCORRECT_RESULT_OF_SCALAR_SUBQUERY,
-              "subquery %s gives more than one row where a value is expected; add LIMIT 1",
+              "subquery %s returns more than one row where a single value is expected; add LIMIT 1",
               subquery.text());
         }
         value = columns.size() == 1 ? QueryConstants.typed(rows, 0, type) : tuple(rows, type);
@@ -302,7 +302,8 @@ public final class Subqueries implements AutoCloseable {
       if (value == null && columns.size() > 1) {
         throw EngineException.of(
             ErrorCode.INCORRECT_RESULT_OF_SCALAR_SUBQUERY,
-            "subquery %s gives no row, and a tuple cannot be NULL",
+            "subquery %s returns no row, and its result is a tuple, which cannot be NULL;"
+                + " select one column, or make sure that there is a row",
             subquery.text());
       }
       return value != null
@@ -377,7 +378,9 @@ public final class Subqueries implements AutoCloseable {
         .orElseThrow(
             () ->
                 EngineException.of(
-                    ErrorCode.NO_ELEMENTS_IN_CONFIG, "there is no macro %s", name.text()));
+                    ErrorCode.NO_ELEMENTS_IN_CONFIG,
+                    "there is no macro %s; system.macros lists the macros",
+                    name.text()));
   }
 
   private Expression ofShard(String function) {

@@ -52,7 +52,10 @@ public final class TableFunctionRules {
     if (hasRule(name)) {
       RULES.get(name.toLowerCase(Locale.ROOT)).accept(context.access());
     } else if (TableFunctions.NAMES.stream().anyMatch(name::equalsIgnoreCase)) {
-      throw context.access().denied("no rule says who may use the table function " + name);
+      throw context
+          .access()
+          .denied(
+              "the table function " + name + " has no rule for access rights, so it is refused");
     }
   }
 

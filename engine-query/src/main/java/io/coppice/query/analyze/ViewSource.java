@@ -196,7 +196,7 @@ final class ViewSource extends QuerySource {
         if (!plan.types().containsKey(name)) {
           throw EngineException.of(
               ErrorCode.UNKNOWN_IDENTIFIER,
-              "the query of the view gives no column %s any more",
+              "the view's query no longer returns column %s; create the view again",
               name);
         }
       }

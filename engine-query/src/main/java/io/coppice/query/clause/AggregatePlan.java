@@ -98,7 +98,7 @@ public final class AggregatePlan {
     if (in(expression)) {
       throw EngineException.of(
           ErrorCode.ILLEGAL_AGGREGATION,
-          "%s: there is an aggregate function in %s",
+          "%s: an aggregate function is not allowed in %s; use HAVING, or aggregate in a subquery",
           expression.text(),
           where);
     }
@@ -133,7 +133,8 @@ public final class AggregatePlan {
       }
       throw EngineException.of(
           ErrorCode.NOT_AN_AGGREGATE,
-          "column %s is neither in GROUP BY nor in an aggregate function",
+          "column %s is neither in GROUP BY nor in an aggregate function; add it to GROUP"
+              + " BY, or wrap it in any()",
           identifier.text());
     }
     if (!(expression instanceof FunctionCall call)) {
@@ -143,7 +144,8 @@ public final class AggregatePlan {
       if (ExpressionRewriter.freeNames(call).stream().anyMatch(ExpressionRewriter::isParameter)) {
         throw EngineException.of(
             ErrorCode.UNKNOWN_IDENTIFIER,
-            "aggregate function %s cannot use the parameter of a lambda around it",
+            "aggregate function %s cannot use the parameter of a lambda around it; aggregate"
+                + " in a subquery first",
             call.name());
       }
       return Identifier.of(aggregate(call));

@@ -111,9 +111,6 @@ public final class ArrayExpansions {
       return list.element();
     }
     throw EngineException.of(
-        otherwise,
-        "%s has type %s; only an Array or a Map can be joined",
-        array.text(),
-        type.text());
+        otherwise, "%s has type %s; ARRAY JOIN needs an Array or a Map", array.text(), type.text());
   }
 }

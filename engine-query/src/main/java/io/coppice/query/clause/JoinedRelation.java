@@ -359,7 +359,7 @@ public final class JoinedRelation implements Relation {
     if (candidates.size() > 1 && tables.size() > 2 && !elements.contains(name)) {
       throw EngineException.of(
           ErrorCode.AMBIGUOUS_IDENTIFIER,
-          "column %s is in several of the joined tables; write the table before it",
+          "column %s is in several of the joined tables; qualify it with the table's name or alias",
           name);
     }
     return candidates.stream()

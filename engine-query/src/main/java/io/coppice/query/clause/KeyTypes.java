@@ -37,7 +37,9 @@ public final class KeyTypes {
     if (type.contains(DataType::isVariantOrDynamic) && !allowing.in(context.settings())) {
       throw EngineException.of(
           ErrorCode.ILLEGAL_COLUMN,
-          "rows cannot be %s by %s of type %s, where equal numbers of two types differ, as do 0 and -0; use a subcolumn of one type, as j.a.:Int64, convert it, as j.a::String, or set %s = 1",
+          "rows cannot be %s by %s of type %s, because equal numbers of different types,"
+              + " and 0 and -0, would count as different. Use a subcolumn of one type, such as"
+              + " j.a.:Int64, or convert it, as in j.a::String. Set %s = 1 to accept that difference",
           how,
           key.text(),
           type.text(),

@@ -163,7 +163,9 @@ public final class SubtotalsAnalyzer {
     for (Expression argument : call.arguments()) {
       if (!keys.contains(argument)) {
         throw EngineException.of(
-            ErrorCode.BAD_ARGUMENTS, "grouping: %s is no key of GROUP BY", argument.text());
+            ErrorCode.BAD_ARGUMENTS,
+            "grouping: %s is not a key of GROUP BY; pass only such keys",
+            argument.text());
       }
       mask = mask << 1 | (set.contains(keys.indexOf(argument)) ? 0 : 1);
     }

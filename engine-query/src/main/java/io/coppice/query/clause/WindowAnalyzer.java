@@ -56,7 +56,8 @@ public final class WindowAnalyzer {
   private static Over groupNumber(Over call) {
     Window window = call.window();
     if (window.orderBy().isEmpty()) {
-      throw new EngineException(ErrorCode.BAD_ARGUMENTS, "a frame of GROUPS needs ORDER BY");
+      throw new EngineException(
+          ErrorCode.BAD_ARGUMENTS, "a frame of GROUPS needs ORDER BY; add one to the window");
     }
     return new Over(
         FunctionCall.of("denseRank"),
@@ -102,7 +103,7 @@ public final class WindowAnalyzer {
     if (in(expression)) {
       throw EngineException.of(
           ErrorCode.ILLEGAL_AGGREGATION,
-          "%s: there is a window function in %s",
+          "%s: a window function is not allowed in %s; compute it in a subquery, or use QUALIFY",
           expression.text(),
           where);
     }
@@ -135,7 +136,8 @@ public final class WindowAnalyzer {
     String name = window.parent().get();
     Window parent = named.get(name);
     if (parent == null) {
-      throw EngineException.of(ErrorCode.BAD_ARGUMENTS, "no window is named %s", name);
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS, "no window is named %s; define it in a WINDOW clause", name);
     }
     if (window.expressions().isEmpty() && window.frame().isEmpty()) {
       return parent;
@@ -145,7 +147,8 @@ public final class WindowAnalyzer {
         || !window.orderBy().isEmpty() && !parent.orderBy().isEmpty()) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "a window may add only ORDER BY and a frame to window %s, and only if that has no frame",
+          "a window that extends window %s may add only ORDER BY and a frame, and the"
+              + " extended window must not have a frame",
           name);
     }
     return new Window(

@@ -118,7 +118,8 @@ public final class WindowPlan {
     if (!compiler.typeOf(expression).comparable()) {
       throw EngineException.of(
           ErrorCode.ILLEGAL_COLUMN,
-          "a window can't be ordered by the states %s",
+          "a window can't be ordered by %s, which holds aggregate states; order by"
+              + " finalizeAggregation of it",
           expression.text());
     }
     return input(expression);
@@ -250,7 +251,7 @@ public final class WindowPlan {
         || start == WindowCall.Frame.LAST
         || end == WindowCall.Frame.FIRST) {
       throw new EngineException(
-          ErrorCode.BAD_ARGUMENTS, "a window's frame must start before it ends");
+          ErrorCode.BAD_ARGUMENTS, "a window's frame must start before it ends; swap its bounds");
     }
     return new WindowCall.Frame(written.rows(), start, end, written.exclusion(), limits);
   }
@@ -278,7 +279,7 @@ public final class WindowPlan {
                 () ->
                     EngineException.of(
                         ErrorCode.BAD_ARGUMENTS,
-                        "the offset %s of a frame is no constant integer from 0 to 2^31 - 1",
+                        "the offset %s of a window's frame must be a constant integer from 0 to 2^31 - 1",
                         offset.text()));
     return before ? -value.longValue() : value.longValue();
   }

@@ -127,7 +127,7 @@ public record Context(
     List<String> path = List.of(name.database().orElseThrow(), name.table());
     access.require(join ? Privilege.SELECT : Privilege.DICT_GET, path);
     access
-        .unfiltered((join ? "joinGet" : "dictGet") + " would not apply it; use a join")
+        .unfiltered((join ? "joinGet" : "dictGet") + " would not apply that policy; use a join")
         .rowFilter(path);
   }
 
@@ -423,8 +423,8 @@ public record Context(
           .isPresent()) {
         throw EngineException.of(
             ErrorCode.DATABASE_ACCESS_DENIED,
-            "the query of %s may not read %s; put the rows into a table, or name the source of a"
-                + " dictionary by FILE or HOST",
+            "the query of %s runs without a user, so it may not read %s; put the rows into a"
+                + " table, or give a dictionary the source FILE or HOST",
             owner.text(),
             what);
       }

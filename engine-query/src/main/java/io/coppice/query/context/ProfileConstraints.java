@@ -116,7 +116,10 @@ public final class ProfileConstraints {
   /** Refuses a new value by SETTING_CONSTRAINT_VIOLATION. For a limit, 0 is above any MAX. */
   void require(String name, Literal value) {
     if (user.isPresent() && name.equals(LimitKeys.MAX_SESSIONS_FOR_USER.name())) {
-      throw EngineException.of(ErrorCode.READONLY, "only a profile can set %s", name);
+      throw EngineException.of(
+          ErrorCode.READONLY,
+          "the setting %s can only be set in a settings profile, not in a query or session",
+          name);
     }
     requireWithin(name, value);
   }
@@ -126,7 +129,9 @@ public final class ProfileConstraints {
     for (ProfileElement.Setting constraint : of(name).toList()) {
       if (constraint.writability().equals(Optional.of(ProfileElement.Writability.CONST))) {
         throw EngineException.of(
-            ErrorCode.SETTING_CONSTRAINT_VIOLATION, "the setting %s may not be changed", name);
+            ErrorCode.SETTING_CONSTRAINT_VIOLATION,
+            "the setting %s may not be changed, because the user's profile fixes it",
+            name);
       }
       if (constraint.min().filter(min -> number(name, value) < number(name, min)).isPresent()) {
         throw violated(name, "at least", constraint.min().get());
@@ -202,7 +207,7 @@ public final class ProfileConstraints {
   private static EngineException violated(String name, String side, Literal bound) {
     return EngineException.of(
         ErrorCode.SETTING_CONSTRAINT_VIOLATION,
-        "the setting %s must be %s %s",
+        "the setting %s must be %s %s, because the user's profile limits it",
         name,
         side,
         bound.text());

@@ -76,7 +76,8 @@ public final class SessionFunctions {
     if (!context.userName().equals(context.ownUserName())) {
       throw new EngineException(
           ErrorCode.NOT_IMPLEMENTED,
-          "shards and the hosts of a DDL statement do not know the roles of the user who asked; read this view directly, or put it over the Distributed table");
+          "the current roles are unknown on a shard, and on a host that runs an ON CLUSTER"
+              + " statement; read this view directly, or define it over the Distributed table");
     }
     return cast(
         text(

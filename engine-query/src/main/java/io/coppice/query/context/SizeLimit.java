@@ -68,7 +68,13 @@ public enum SizeLimit {
   private void check(Map<String, Literal> settings, SettingKey<Long> name, long size, String unit) {
     long most = most(settings, name);
     if (most > 0 && size > most) {
-      throw EngineException.of(code, "%s has more than %s = %d %s", step, name, most, unit);
+      throw EngineException.of(
+          code,
+          "%s has more than %s = %d %s; make the query select less, or raise that setting",
+          step,
+          name,
+          most,
+          unit);
     }
   }
 

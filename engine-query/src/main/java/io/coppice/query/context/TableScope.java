@@ -65,7 +65,8 @@ public record TableScope(
     if (within.contains(table) || within.size() >= MAX_NESTED) {
       throw EngineException.of(
           ErrorCode.TOO_DEEP_RECURSION,
-          "views or Merge tables form a cycle, or are nested more than %d deep: %s",
+          "views or Merge tables form a cycle, or are nested more than %d deep: %s; change"
+              + " one of them",
           MAX_NESTED,
           path.stream().map(TableName::text).collect(Collectors.joining(" -> ")));
     }

@@ -145,7 +145,8 @@ record AppendedRows(
     if (found) {
       throw EngineException.of(
           ErrorCode.CANNOT_APPEND_TO_FILE,
-          "%s is written with %s, and the new rows would not be; write another file, or set %s",
+          "can't append to %s: it is written with %s, and the new rows would not be; write"
+              + " another file, or set %s = 1 to overwrite it",
           file,
           form,
           FileKeys.ENGINE_FILE_TRUNCATE_ON_INSERT);
@@ -183,7 +184,7 @@ record AppendedRows(
     if (!fits) {
       throw EngineException.of(
           ErrorCode.INCOMPATIBLE_COLUMNS,
-          "the %s of %s has %s, so rows of %s can't be appended",
+          "the %s of %s has %s, so rows of %s can't be appended; write another file",
           header ? "header" : "first row",
           file,
           header ? "the columns " + line : line.size() + " fields",
@@ -258,7 +259,7 @@ record AppendedRows(
     if (!fits) {
       throw EngineException.of(
           ErrorCode.INCOMPATIBLE_COLUMNS,
-          "the header of %s has the columns %s, so rows of %s can't be appended",
+          "the header of %s has the columns %s, so rows of %s can't be appended; write another file",
           file,
           own.stream().map(one -> one.name() + shown(one.type())).toList(),
           IntStream.range(0, names.size())

@@ -137,7 +137,8 @@ final class BucketLocation implements FileLocation {
   private static void requirePlain(String key) {
     if (DOTS.matcher(key).find()) {
       throw new EngineException(
-          ErrorCode.BAD_ARGUMENTS, "s3: a key may not have '.' or '..' as a name");
+          ErrorCode.BAD_ARGUMENTS,
+          "s3: an object's key must not contain '.' or '..' between its slashes");
     }
   }
 
@@ -384,7 +385,7 @@ final class BucketLocation implements FileLocation {
   private EngineException exists(String key) {
     return EngineException.of(
         ErrorCode.BAD_ARGUMENTS,
-        "%s already exists; set %s or %s",
+        "%s already exists; set %s = 1 to overwrite it, or %s = 1 to write another object",
         bucket.describe(key),
         FileKeys.S3_TRUNCATE_ON_INSERT,
         FileKeys.S3_CREATE_NEW_FILE_ON_INSERT);
@@ -428,7 +429,8 @@ final class BucketLocation implements FileLocation {
     @Override
     public void takeBack() throws IOException {
       if (replaces) {
-        throw new IOException(bucket.describe(key) + " keeps the rows of the insert");
+        throw new IOException(
+            bucket.describe(key) + " was overwritten, so it keeps the rows of the failed insert");
       }
       bucket.delete(key);
     }

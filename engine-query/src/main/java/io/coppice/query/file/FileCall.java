@@ -225,7 +225,7 @@ public final class FileCall {
   Optional<Boolean> wantsHive() {
     Optional<String> strategy = stated(STRATEGY);
     if (strategy.filter(name -> !name.matches("(?i)hive|wildcard")).isPresent()) {
-      throw bad(STRATEGY + " is neither 'hive' nor 'wildcard'");
+      throw bad(STRATEGY + " must be 'hive' or 'wildcard'");
     }
     return strategy.map(name -> name.equalsIgnoreCase("hive"));
   }
@@ -237,7 +237,7 @@ public final class FileCall {
   private boolean flag(String name) {
     String value = arguments.getOrDefault(name, "0");
     if (!value.matches("(?i)[01]|true|false|nosign")) {
-      throw bad(name + " is neither 0 nor 1");
+      throw bad(name + " must be 0 or 1");
     }
     return !value.matches("(?i)0|false");
   }

@@ -411,9 +411,9 @@ final class FilePieces {
                 ? new EngineException(
                     e.code(),
                     e.getMessage()
-                        + "; "
+                        + "; set "
                         + FileKeys.SCHEMA_INFERENCE_MODE
-                        + " = 'union' looks at every file",
+                        + " = 'union' to infer the columns from all files",
                     e)
                 : e;
           }

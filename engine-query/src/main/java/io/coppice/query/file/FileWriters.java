@@ -102,7 +102,9 @@ public final class FileWriters implements AutoCloseable {
       }
       if (PathPattern.isPattern(path.replace(PLACEHOLDER, ""))) {
         throw EngineException.of(
-            ErrorCode.DATABASE_ACCESS_DENIED, "%s is a pattern, which can only be read", path);
+            ErrorCode.DATABASE_ACCESS_DENIED,
+            "can't write to %s, which is a pattern; name one file",
+            path);
       }
       this.keys =
           hive
@@ -138,7 +140,9 @@ public final class FileWriters implements AutoCloseable {
             .toArray();
     if (kept.length == 0) {
       throw new EngineException(
-          ErrorCode.BAD_ARGUMENTS, "PARTITION BY leaves no column for the files");
+          ErrorCode.BAD_ARGUMENTS,
+          "PARTITION BY uses all columns, so none is left to write into the files; add a"
+              + " column, or partition by fewer");
     }
     schema = Batches.schema(IntStream.of(kept).mapToObj(all::get).toList());
     long count;
@@ -178,8 +182,8 @@ public final class FileWriters implements AutoCloseable {
       if (type.map(DataType::bare).filter(FileWriters::namesDirectories).isEmpty()) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
-            "the partition strategy hive needs columns of integers, dates, times or strings, and %s"
-                + " is none",
+            "the partition strategy hive needs columns of integers, dates, times or strings,"
+                + " and %s is not such a column",
             key.text());
       }
     }
@@ -286,7 +290,8 @@ public final class FileWriters implements AutoCloseable {
     if (name == null || BAD_NAME.matcher(name).find()) {
       throw EngineException.of(
           ErrorCode.CANNOT_PARSE_TEXT,
-          "the value %s of PARTITION BY %s can't be part of a path",
+          "the value %s of PARTITION BY %s can't be part of a path; partition by an"
+              + " expression that avoids such values",
           name == null ? "NULL" : Identifiers.quoteString(name),
           key.text());
     }
@@ -321,7 +326,7 @@ public final class FileWriters implements AutoCloseable {
           e instanceof EngineException known
               ? known.code()
               : ErrorCode.CANNOT_WRITE_TO_FILE_DESCRIPTOR,
-          "%s; %s files could not be taken back: %s"
+          "%s; %s files of the failed insert could not be removed again: %s"
               .formatted(e.getMessage(), left.size(), left.get(0)),
           e);
     }

@@ -256,7 +256,8 @@ public final class FilesSource implements Source {
         ? failures.get(0)
         : EngineException.of(
             ErrorCode.CANNOT_EXTRACT_TABLE_STRUCTURE,
-            "%s: no file with rows matches %s, so the columns can't be inferred",
+            "%s: no file with rows matches %s, so the columns can't be inferred; check the"
+                + " path, or give the structure",
             call.kind().function(),
             call.kind() == FileCall.Kind.FILE ? String.join(", ", call.paths()) : "the URL");
   }

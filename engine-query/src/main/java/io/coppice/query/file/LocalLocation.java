@@ -90,7 +90,8 @@ final class LocalLocation implements FileLocation {
   public String targetPath() {
     if (call.paths().size() != 1) {
       throw new EngineException(
-          ErrorCode.DATABASE_ACCESS_DENIED, "file() with several paths can only be read");
+          ErrorCode.DATABASE_ACCESS_DENIED,
+          "can't write to file() with several paths; name one file");
     }
     return LocalPaths.withSlashes(call.paths().get(0));
   }
@@ -121,7 +122,8 @@ final class LocalLocation implements FileLocation {
       if (!FileKeys.ENGINE_FILE_ALLOW_CREATE_MULTIPLE_FILES.in(settings)) {
         throw EngineException.of(
             ErrorCode.CANNOT_APPEND_TO_FILE,
-            "file %s exists, and nothing can be appended to %s; set %s or %s",
+            "file %s exists, and nothing can be appended to %s; set %s = 1 to overwrite it,"
+                + " or %s = 1 to write another file",
             path,
             format,
             FileKeys.ENGINE_FILE_TRUNCATE_ON_INSERT,

@@ -60,7 +60,9 @@ public final class LocalPaths {
       Path file = confined(root.isPresent() ? root.get().resolve(path) : Path.of(path));
       if (isLock(file)) {
         throw EngineException.of(
-            ErrorCode.DATABASE_ACCESS_DENIED, "%s is the lock of a data directory", path);
+            ErrorCode.DATABASE_ACCESS_DENIED,
+            "%s is the lock file of a data directory, and cannot be used as a data file",
+            path);
       }
       return file;
     } catch (InvalidPathException e) {
@@ -91,7 +93,8 @@ public final class LocalPaths {
     }
     throw EngineException.of(
         ErrorCode.DATABASE_ACCESS_DENIED,
-        "%s is not inside the server's user_files_path, or is a link that leads out of it",
+        "%s is not inside the server's user_files_path, or is a link that leads out of"
+            + " it; put the file there",
         normal);
   }
 

@@ -94,7 +94,9 @@ final class PartitionNumbers extends ColumnRows {
   private int add(List<String> partition) {
     if (partitions.size() == MAX_PARTITIONS) {
       throw EngineException.of(
-          ErrorCode.TOO_MANY_PARTS, "the insert has more than %d partitions", MAX_PARTITIONS);
+          ErrorCode.TOO_MANY_PARTS,
+          "the insert has more than %d partitions; use a coarser PARTITION BY",
+          MAX_PARTITIONS);
     }
     partitions.add(partition);
     return partitions.size() - 1;

@@ -230,7 +230,8 @@ final class PathColumns {
       if (!own.containsKey(key) && table.column(key).isPresent()) {
         throw EngineException.of(
             ErrorCode.INCORRECT_DATA,
-            "%s has no directory %s=…, which the first file has; set %s = 0 to ignore them",
+            "%s has no directory %s=…, which the first file has; set %s = 0 to ignore such"
+                + " directories",
             file.name(),
             key,
             FileKeys.USE_HIVE_PARTITIONING);
@@ -242,7 +243,8 @@ final class PathColumns {
     } catch (RefusedValue e) {
       throw new EngineException(
           ErrorCode.TYPE_MISMATCH,
-          "a directory %s=… is not a %s: %s".formatted(key, type.text(), e.getMessage()));
+          "the value in a directory name %s=… is not a valid %s: %s"
+              .formatted(key, type.text(), e.getMessage()));
     }
   }
 

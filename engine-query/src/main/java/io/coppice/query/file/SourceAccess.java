@@ -43,7 +43,9 @@ final class SourceAccess {
         && context.scope().within().isEmpty()
         && LimitKeys.READONLY.in(context.settings()) == 1) {
       throw EngineException.of(
-          ErrorCode.READONLY, "%s() is not allowed with readonly = 1", kind.function());
+          ErrorCode.READONLY,
+          "%s() is not allowed with readonly = 1; use a session with readonly = 0 or 2",
+          kind.function());
     }
   }
 

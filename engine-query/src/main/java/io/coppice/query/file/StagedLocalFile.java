@@ -123,7 +123,9 @@ final class StagedLocalFile implements StagedFile {
       sizeBefore = Files.exists(file) ? Files.size(file) : -1;
       if (sizeBefore > 0 && mode == Mode.CREATE) {
         throw EngineException.of(
-            ErrorCode.CANNOT_APPEND_TO_FILE, "another insert has written %s meanwhile", file);
+            ErrorCode.CANNOT_APPEND_TO_FILE,
+            "another insert has written %s meanwhile; run the insert again",
+            file);
       }
       if (sizeBefore >= 0 && mode == Mode.APPEND) {
         new PendingAppend(
@@ -164,7 +166,9 @@ final class StagedLocalFile implements StagedFile {
   public void takeBack() throws IOException {
     synchronized (lock(file)) {
       if (replaces() || Files.size(file) != sizeAfter) {
-        throw new IOException(file + " keeps the rows of the insert");
+        throw new IOException(
+            file
+                + " was overwritten or changed meanwhile, so it keeps the rows of the failed insert");
       }
       if (sizeBefore >= 0) {
         try (UninterruptibleFile to = UninterruptibleFile.open(file, StandardOpenOption.WRITE)) {

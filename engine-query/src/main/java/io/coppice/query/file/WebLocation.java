@@ -195,7 +195,7 @@ final class WebLocation implements FileLocation {
       if (redirects == limit) {
         throw EngineException.of(
             ErrorCode.TOO_MANY_REDIRECTS,
-            "%s redirects more often than %s = %d allows",
+            "%s redirects more often than %s = %d allows; raise that setting",
             shown(first),
             FileKeys.MAX_HTTP_GET_REDIRECTS,
             limit);
@@ -497,6 +497,6 @@ final class WebLocation implements FileLocation {
   private static EngineException readOnly() {
     return new EngineException(
         ErrorCode.NOT_IMPLEMENTED,
-        "nothing can be inserted into url(); there are file, s3 and null");
+        "nothing can be inserted into url(); INSERT INTO FUNCTION supports file, s3 and null");
   }
 }

@@ -53,7 +53,8 @@ final class FunctionInserts {
     if (FileCall.Kind.of(call.name()).isEmpty()) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "nothing can be inserted into the table function %s; there are file, s3 and null",
+          "nothing can be inserted into the table function %s; INSERT INTO FUNCTION"
+              + " supports file, s3 and null",
           call.name());
     }
     FileCall files = functions.files(call);
@@ -76,7 +77,8 @@ final class FunctionInserts {
         && (insert.source() instanceof Insert.Source.Data || !insert.columns().isEmpty())) {
       throw EngineException.of(
           ErrorCode.NUMBER_OF_ARGUMENTS_DOESNT_MATCH,
-          "INSERT INTO FUNCTION %s: the structure is missing, which only a query can do without",
+          "INSERT INTO FUNCTION %s: the structure is missing; give it as an argument, or"
+              + " use INSERT … SELECT without a column list",
           call.name());
     }
     Optional<List<ColumnDefinition>> listed =

@@ -257,7 +257,8 @@ public final class InsertQuery {
     if (needing.isPresent() && keeping.isPresent()) {
       throw EngineException.of(
           ErrorCode.TYPE_MISMATCH,
-          "column %s has the type that is now inferred from the files, and column %s has not; %s",
+          "the target's column %s has the type that this release infers from the files,"
+              + " but its column %s has the type that earlier releases inferred; %s",
           needing.get(),
           keeping.get(),
           WAY_OUT);

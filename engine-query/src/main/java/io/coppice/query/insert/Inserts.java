@@ -91,7 +91,9 @@ public final class Inserts {
   public InsertResult insert(Insert insert, InsertData data) throws IOException {
     if (insert.function().isPresent() && sequence().isPresent()) {
       throw new EngineException(
-          ErrorCode.NOT_IMPLEMENTED, "a table function takes no inserts of producers");
+          ErrorCode.NOT_IMPLEMENTED,
+          "a table function cannot take a producer's rows, because it stores no positions;"
+              + " write them to a table");
     }
     if (insert.function().isPresent()) {
       return new InsertResult(new FunctionInserts(context, insert, data).run(), List.of(), 0, 0, 0);
@@ -129,7 +131,8 @@ public final class Inserts {
         if (column.defaultKind() == DefaultKind.MATERIALIZED) {
           throw EngineException.of(
               ErrorCode.ILLEGAL_COLUMN,
-              "column %s is MATERIALIZED: it is computed and cannot be given",
+              "column %s is MATERIALIZED: it is computed and cannot be given; leave it out of"
+                  + " the INSERT",
               column.name());
         }
       }
@@ -329,8 +332,8 @@ public final class Inserts {
             || FormatKeys.INPUT_FORMAT_ALLOW_ERRORS_RATIO.in(settings) > 0)) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "a row that is skipped for an error would shift the producer's numbers; name a column in"
-              + " %s",
+          "a row that is skipped for an error would shift the producer's sequence numbers;"
+              + " name a column that holds them in %s",
           InsertKeys.COPPICE_PRODUCER_SEQUENCE_COLUMN);
     }
     return Optional.of(new ProducerSequence(producer, epoch, first.get(), column));
@@ -389,7 +392,7 @@ public final class Inserts {
   static EngineException mismatch(String target, int given, int expected) {
     return EngineException.of(
         ErrorCode.NUMBER_OF_ARGUMENTS_DOESNT_MATCH,
-        "INSERT INTO %s: the query gives %d columns, expected %d",
+        "INSERT INTO %s: the query returns %d columns, expected %d",
         target,
         given,
         expected);

@@ -47,7 +47,7 @@ public final class OutputFiles {
       if (Files.exists(file) && !outfile.append() && !outfile.truncate()) {
         throw EngineException.of(
             ErrorCode.FILE_ALREADY_EXISTS,
-            "file %s exists; use APPEND or TRUNCATE after its name",
+            "file %s exists; use APPEND or TRUNCATE after its name, or choose another file",
             outfile.path());
       }
       DataFormat format = query.format().map(DataFormat::named).orElseGet(() -> guessed(file));
@@ -112,7 +112,7 @@ public final class OutputFiles {
       }
       throw new EngineException(
           ErrorCode.CANNOT_WRITE_TO_FILE_DESCRIPTOR,
-          "can't write " + file + ": " + e.getMessage() + "; it has a part of the rows",
+          "can't write " + file + ": " + e.getMessage() + "; the file is incomplete",
           e);
     }
     return count;

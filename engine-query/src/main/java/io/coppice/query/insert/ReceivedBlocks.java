@@ -57,7 +57,7 @@ final class ReceivedBlocks implements AutoCloseable {
           || column.defaultKind() == DefaultKind.ALIAS) {
         throw EngineException.of(
             ErrorCode.ILLEGAL_COLUMN,
-            "column %s is %s: it is computed and cannot be inserted",
+            "column %s is %s: it is computed and cannot be inserted; leave it out of the INSERT",
             column.name(),
             column.defaultKind());
       }

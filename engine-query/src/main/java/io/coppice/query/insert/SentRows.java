@@ -113,7 +113,8 @@ final class SentRows implements AutoCloseable {
 
   private static EngineException readTwice() {
     return new EngineException(
-        ErrorCode.INVALID_USAGE_OF_INPUT, "the rows of input() can be read only once");
+        ErrorCode.INVALID_USAGE_OF_INPUT,
+        "the rows of input() can be read only once; read input() in one place only");
   }
 
   /** A context in which {@code input()} gives these rows. */

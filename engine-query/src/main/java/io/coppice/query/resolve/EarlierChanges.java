@@ -77,7 +77,8 @@ public final class EarlierChanges {
             && inTransaction) {
           throw EngineException.of(
               ErrorCode.SERIALIZATION_ERROR,
-              "a subquery reads table %s, and the transaction's snapshot lacks a mutation of it; run the transaction again",
+              "a subquery reads table %s, and a mutation of that table was unfinished when the"
+                  + " transaction began; run the transaction again",
               table.name().text());
         }
       }
@@ -195,7 +196,8 @@ public final class EarlierChanges {
             .test(Footprint.of(ahead, storage.definition()))) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "table %s: a subquery must wait for the commands ahead of it, but merges are stopped; run SYSTEM START MERGES",
+          "table %s: a subquery must wait for the earlier commands of the statement, but"
+              + " merges are stopped; run SYSTEM START MERGES",
           alter.table().text());
     }
     return own.isPresent();

@@ -143,8 +143,8 @@ public final class MutationResolver {
     if (context.read().mayBePartial() && hasSubqueries) {
       throw new EngineException(
           ErrorCode.BAD_ARGUMENTS,
-          "a subquery with read_overflow_mode = 'break' can be partial, and the mutation would"
-              + " change the wrong rows; use 'throw'");
+          "a subquery with read_overflow_mode = 'break' can return incomplete results, and"
+              + " the mutation would change the wrong rows; use 'throw'");
     }
     return resolved;
   }
@@ -160,7 +160,8 @@ public final class MutationResolver {
                 .isPresent())) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "table %s: a mutation does not know the virtual column %s; choose the rows by their keys, or by _part",
+          "table %s: a mutation cannot use the virtual column %s; choose the rows by their"
+              + " keys, or by _part",
           table.text(),
           virtual);
     }

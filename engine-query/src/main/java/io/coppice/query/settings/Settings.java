@@ -248,7 +248,10 @@ public final class Settings {
     for (String name : List.of("enable_analyzer", "allow_experimental_analyzer")) {
       if (settings.containsKey(name) && !SettingValue.isOn(settings, name)) {
         throw EngineException.of(
-            ErrorCode.NOT_IMPLEMENTED, "a shard does not answer a server with %s = 0", name);
+            ErrorCode.NOT_IMPLEMENTED,
+            "Coppice cannot run a shard's query with %s = 0; set it to 1 on the ClickHouse"
+                + " server that sent the query",
+            name);
       }
     }
   }

@@ -134,7 +134,8 @@ final class AddressPattern {
   private static EngineException malformed(String text) {
     return EngineException.of(
         ErrorCode.BAD_ARGUMENTS,
-        "'%s' is no address; expected host:port, or a pattern such as node{1..3}-{a|b}:9000",
+        "'%s' is not a valid address; expected host:port, or a pattern such as"
+            + " node{1..3}-{a|b}:9000",
         text);
   }
 }

@@ -109,8 +109,8 @@ final class PlanNames {
       // The name of a set is a hash of the analyzer's own tree.
       throw new EngineException(
           ErrorCode.NOT_IMPLEMENTED,
-          "ClickHouse can merge the results of Coppice shards only if IN and subqueries stand in WHERE,"
-              + " PREWHERE or HAVING, outside of aggregate functions; found "
+          "ClickHouse can merge the results of Coppice shards only if IN and subqueries"
+              + " are in WHERE, PREWHERE or HAVING, outside of aggregate functions; found "
               + expression.text());
     }
     return call(
@@ -149,7 +149,7 @@ final class PlanNames {
           || !(typeOf(arrays.get(i), outer).storage() instanceof DataType.ArrayType array)) {
         throw EngineException.of(
             ErrorCode.NOT_IMPLEMENTED,
-            "%s: a shard needs an array for each parameter",
+            "%s cannot be sent to a shard: each parameter of its lambda needs an array as argument",
             call.text());
       }
       bound.put(lambda.parameters().get(i), array.element());

@@ -69,13 +69,15 @@ public record SelectSplit(Select shard, Select merge) {
         || query.written().subtotals().isPresent()) {
       throw new EngineException(
           ErrorCode.NOT_IMPLEMENTED,
-          "distributed_group_by_no_merge is not supported with windows, totals or subtotals");
+          "distributed_group_by_no_merge is not supported with windows, totals or"
+              + " subtotals; leave that setting out");
     }
     boolean fills = query.written().orderBy().stream().anyMatch(by -> by.fill().isPresent());
     if (query.distinctIsAmbiguous() || (!sortsAll && (query.offset() > 0 || fills))) {
       throw new EngineException(
           ErrorCode.NOT_IMPLEMENTED,
-          "distributed_group_by_no_merge is not supported with this DISTINCT, OFFSET or WITH FILL");
+          "distributed_group_by_no_merge is not supported with this DISTINCT, OFFSET or"
+              + " WITH FILL; leave that setting out");
     }
     ShardSelect shard = ShardSelect.leading(query, from, !sortsAll, true);
     if (sortsAll) {
@@ -171,7 +173,8 @@ public record SelectSplit(Select shard, Select merge) {
     if (!names.isEmpty()) {
       throw EngineException.of(
           ErrorCode.NOT_AN_AGGREGATE,
-          "column %s is neither in GROUP BY nor in an aggregate function",
+          "column %s is neither in GROUP BY nor in an aggregate function; add it to GROUP"
+              + " BY, or wrap it in any()",
           Identifier.of(names.iterator().next()).text());
     }
   }

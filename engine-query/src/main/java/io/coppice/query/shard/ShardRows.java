@@ -246,7 +246,8 @@ public final class ShardRows implements Rows {
     if (fields.size() < columns.size()) {
       throw EngineException.of(
           ErrorCode.INCOMPATIBLE_COLUMNS,
-          "it sent %d columns, expected %d",
+          "the shard sent %d columns, expected %d; give its table the columns of the"
+              + " Distributed table",
           fields.size(),
           columns.size());
     }

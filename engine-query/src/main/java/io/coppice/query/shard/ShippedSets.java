@@ -213,8 +213,8 @@ public final class ShippedSets implements AutoCloseable {
     if (mode.equals("deny")) {
       throw EngineException.of(
           ErrorCode.DISTRIBUTED_IN_JOIN_SUBQUERY_DENIED,
-          "every shard would query the Distributed table %s again; write GLOBAL, name the"
-              + " shards' own table, or set distributed_product_mode",
+          "every shard would query the Distributed table %s again; write GLOBAL IN or"
+              + " GLOBAL JOIN, name the shards' local table, or set distributed_product_mode",
           full.text());
     }
     needsThisServer |= mode.equals("global");
@@ -276,7 +276,7 @@ public final class ShippedSets implements AutoCloseable {
     if (most > 0 && amount > most) {
       throw EngineException.of(
           ErrorCode.SET_SIZE_LIMIT_EXCEEDED,
-          "the right side of GLOBAL IN or JOIN exceeds %s = %d",
+          "the right side of GLOBAL IN or JOIN exceeds %s = %d; filter it, or raise that setting",
           limit,
           most);
     }

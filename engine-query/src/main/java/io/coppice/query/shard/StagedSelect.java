@@ -70,7 +70,9 @@ public record StagedSelect(Select select, List<String> names) {
           PartialAggregate.of(call, types)
               .filter(
                   steps -> steps.classic() || request.revision() >= Revision.SETTINGS_AS_STRINGS)
-              .orElseThrow(() -> refused(request, "for " + call.text() + ", for lack of a state"))
+              .orElseThrow(
+                  () ->
+                      refused(request, "for " + call.text() + ", which has no intermediate state"))
               .state();
       states.add(state);
       named.put(naming.of(call), state);

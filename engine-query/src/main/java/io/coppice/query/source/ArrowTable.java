@@ -68,7 +68,8 @@ public final class ArrowTable implements ProgramTable {
                   () ->
                       EngineException.of(
                           ErrorCode.BAD_ARGUMENTS,
-                          "the column %s has a dictionary, which only an ArrowReader gives",
+                          "the Arrow column %s is dictionary-encoded, but no dictionary was given; pass"
+                              + " the table as an ArrowReader",
                           field.getName()))
               .getVector()
               .getField();

@@ -43,7 +43,8 @@ public final class IterableTable<T> implements ProgramTable {
   private IterableTable(
       List<OutputColumn> columns, Iterable<? extends T> elements, Writers<T> writers) {
     if (columns.isEmpty()) {
-      throw EngineException.of(ErrorCode.INCORRECT_NUMBER_OF_COLUMNS, "a table needs a column");
+      throw EngineException.of(
+          ErrorCode.INCORRECT_NUMBER_OF_COLUMNS, "a Java input table needs at least one column");
     }
     this.columns = columns;
     this.elements = Objects.requireNonNull(elements, "elements");

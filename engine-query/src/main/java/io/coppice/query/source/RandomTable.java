@@ -101,7 +101,9 @@ public final class RandomTable {
       case ALIAS -> value(type.storage(), source);
       case TIME, TIME64, INTERVAL, NOTHING, AGGREGATE, OPAQUE, VARIANT, DYNAMIC, JSON ->
           throw EngineException.of(
-              ErrorCode.NOT_IMPLEMENTED, "generateRandom does not make values of %s", type.text());
+              ErrorCode.NOT_IMPLEMENTED,
+              "generateRandom does not make values of %s; choose another type",
+              type.text());
     };
   }
 

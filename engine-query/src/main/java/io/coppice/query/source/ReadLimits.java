@@ -30,7 +30,8 @@ final class ReadLimits {
     if (maxColumns > 0 && columns > maxColumns) {
       throw EngineException.of(
           ErrorCode.TOO_MANY_COLUMNS,
-          "the query reads %d columns of %s, more than %s = %d",
+          "the query reads %d columns of %s, more than %s = %d; select fewer columns, or"
+              + " raise that setting",
           columns,
           name,
           LimitKeys.MAX_COLUMNS_TO_READ,
@@ -67,7 +68,8 @@ final class ReadLimits {
     if (maxPartitions > 0 && report.rowsByPartition().size() > maxPartitions) {
       throw EngineException.of(
           ErrorCode.TOO_MANY_PARTITIONS,
-          "the query reads %d partitions of %s, more than %s = %d",
+          "the query reads %d partitions of %s, more than %s = %d; filter by the partition"
+              + " key, or raise that setting",
           report.rowsByPartition().size(),
           name,
           LimitKeys.MAX_PARTITIONS_TO_READ,
@@ -83,7 +85,7 @@ final class ReadLimits {
   private static EngineException unused(String what, String table, SettingKey<?> setting) {
     return EngineException.of(
         ErrorCode.INDEX_NOT_USED,
-        "the query does not use %s of %s, which %s requires",
+        "the query does not use %s of %s, which %s requires; add a condition on it",
         what,
         table,
         setting);

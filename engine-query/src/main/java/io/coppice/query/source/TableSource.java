@@ -419,7 +419,7 @@ public final class TableSource implements Source {
     if (!FinalRead.serves(definition())) {
       throw EngineException.of(
           ErrorCode.ILLEGAL_FINAL,
-          "table %s: its engine %s merges no rows into one, so there is no FINAL",
+          "table %s: its engine %s never combines rows, so FINAL does not apply; leave it out",
           table.name().text(),
           definition().kind().engine());
     }

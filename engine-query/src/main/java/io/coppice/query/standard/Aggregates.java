@@ -384,7 +384,7 @@ final class Aggregates {
 
   private Value joined(Call call, Value value, Value separator) {
     if (separator.text().isEmpty()) {
-      throw Refusals.unsupported("a separator that is no literal");
+      throw Refusals.unsupported("a separator that is not a literal");
     }
     return apply(
         call,
@@ -446,7 +446,8 @@ final class Aggregates {
         || count.number().filter(number -> number.signum() > 0).isEmpty()
         || !value.isNull() && !value.type().canBecomeNullable()) {
       throw Refusals.unsupported(
-          "IGNORE NULLS with a container, or with an offset that is no positive integer literal,");
+          "IGNORE NULLS on an array, a map or a tuple, or with an offset that is not a"
+              + " positive integer literal,");
     }
     if (value.isNull()) {
       return arguments.size() < 3 ? value : arguments.get(2);

@@ -139,7 +139,8 @@ final class AlterBinder {
               && (checks || !types.get(name).equals(types.get(names.get(name))))) {
             throw EngineException.of(
                 ErrorCode.NOT_IMPLEMENTED,
-                "with standard_sql, an ALTER cannot compute with %s after it gives this name to another column; use two statements, or set %s = 1",
+                "with standard_sql, an ALTER cannot compute with %s after it gives this name to"
+                    + " another column; use two statements, or set %s = 1 to accept wrong values",
                 name,
                 ChangeKeys.COPPICE_ALLOW_VALUE_LOSS);
           }
@@ -153,7 +154,8 @@ final class AlterBinder {
     for (Alter.Command other : alter.commands()) {
       if (command instanceof Alter.Update
           && !(other instanceof Alter.Update || other instanceof Alter.Delete)) {
-        throw Refusals.unsupported("UPDATE beside other commands than UPDATE and DELETE");
+        throw Refusals.unsupported(
+            "UPDATE in one ALTER with commands other than UPDATE and DELETE");
       }
       if (command instanceof Alter.AddColumn add && frees(other, add.column().name())) {
         throw Refusals.unsupported("adding a column in the ALTER that drops or renames it");
@@ -280,7 +282,8 @@ final class AlterBinder {
         && column.kind() == DefaultKind.MATERIALIZED
         && value.filter(UnstoredColumns::varies).isPresent()) {
       throw Refusals.unsupported(
-          "a new MATERIALIZED column that would vary for the rows that other servers have or are inserting");
+          "a new MATERIALIZED column whose values would differ for the rows that other"
+              + " servers have or are inserting");
     }
     if ((column.kind() == DefaultKind.DEFAULT || column.kind() == DefaultKind.MATERIALIZED)
         && value.filter(one -> !UnstoredColumns.isFixed(column.kind(), one)).isPresent()) {
@@ -291,7 +294,8 @@ final class AlterBinder {
         filled.add(new CreateTable.Assignment(column.name(), value.orElseThrow()));
       } else if (hasRow(new Literal.BoolLiteral(true))) {
         throw Refusals.unsupported(
-            "a new column whose default uses other columns, or varies in a table that is not a plain one of one server,");
+            "adding a column to a table with rows, if its default uses other columns, or is"
+                + " not constant while the table is replicated or on several servers,");
       }
       requireAllRowsHere("a new column whose default is not constant");
     }
@@ -315,7 +319,9 @@ final class AlterBinder {
         && context.engine().ddl().databases().statements().isSpread(table.name())) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "with standard_sql, %s needs a check of rows that only other servers of the Replicated database have; set %s = 1 to do without it",
+          "with standard_sql, %s needs a check of rows that only other servers of the"
+              + " Replicated database have; set %s = 1 to skip the check, which can leave rows"
+              + " that violate it",
           what,
           ChangeKeys.COPPICE_ALLOW_VALUE_LOSS);
     }
@@ -372,7 +378,7 @@ final class AlterBinder {
               + old.text()
               + " to "
               + type.text()
-              + ", which may not hold each value,");
+              + ", which may not hold every stored value,");
     }
     if (!(type.bare().equals(old.bare()) || settles) || type.nullable() != old.nullable()) {
       requireUnconverted(written.name());
@@ -442,7 +448,7 @@ final class AlterBinder {
             table.columns().stream().flatMap(other -> other.expression().stream()))
         .anyMatch(stored -> ExpressionRewriter.any(stored, converts))) {
       throw Refusals.unsupported(
-          "a new type for column " + column + ", with which a CHECK or another column computes,");
+          "a new type for column " + column + ", which a CHECK or another column uses,");
     }
   }
 
@@ -517,7 +523,8 @@ final class AlterBinder {
         && !binding.context().isOfSession(alter.table())
         && !(local && StandardStatements.isPlain(table.create()))) {
       throw Refusals.unsupported(
-          "a new CHECK, SET NOT NULL or a shorter VARCHAR, except in a plain MergeTree table of one server,");
+          "a new CHECK, SET NOT NULL or a shorter VARCHAR, except in a non-replicated"
+              + " MergeTree table on one server,");
     }
     return validated(constraint);
   }

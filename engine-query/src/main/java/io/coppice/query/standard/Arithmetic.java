@@ -33,7 +33,8 @@ final class Arithmetic {
         throw Refusals.types(function, a, b);
       }
       if (function.equals("minus") && isBareNumber(right) && a.type().isInstant()) {
-        throw Refusals.unsupported("a time minus a text without a unit; write an INTERVAL");
+        throw Refusals.unsupported(
+            "subtracting a text without a unit from a time (write an INTERVAL)");
       }
       return new Times(calls).shifted(function, a, b);
     }
@@ -46,7 +47,8 @@ final class Arithmetic {
     if (function.equals("plus")
         && a.type() instanceof DataType.ArrayType
         && b.type() instanceof DataType.ArrayType) {
-      throw Refusals.unsupported("+ of two arrays, which DuckDB joins; write || or arrayMap");
+      throw Refusals.unsupported(
+          "+ of two arrays (write || to join them, or arrayMap to add them)");
     }
     if (!a.type().isNumber() || !b.type().isNumber()) {
       return calls.call(function, a, b); // of arrays and tuples
@@ -215,7 +217,8 @@ final class Arithmetic {
                         && number.abs().compareTo(BigDecimal.valueOf(MAX_ROUNDED_DIGITS)) <= 0)
             .orElseThrow(
                 () ->
-                    Refusals.unsupported(function + " to digits that are no small integer literal"))
+                    Refusals.unsupported(
+                        function + " with a number of digits that is not a small integer literal"))
             .intValue();
     DataType type = value.type();
     if (type.isFloat()) {

@@ -31,7 +31,7 @@ final class ArrayTexts {
       if (!next.region(at, text.length()).lookingAt()) {
         throw EngineException.of(
             ErrorCode.CANNOT_PARSE_TEXT,
-            "'%s' is no array of one dimension like {a,\"b c\",NULL}; write ARRAY[…]",
+            "'%s' is not a one-dimensional array like {a,\"b c\",NULL}; write ARRAY[…]",
             written);
       }
       String plain = next.group(2) == null ? "" : next.group(2).strip();

@@ -149,7 +149,7 @@ final class Binding {
     return context.orElseThrow(
         () ->
             Refusals.unsupported(
-                "a query or a function of the session beside the parameters of VALUES"));
+                "a subquery, or a function that depends on the session, in VALUES with parameters"));
   }
 
   /** A name that nothing else has. ClickHouse would read {@code t.a} from a column named t. */
@@ -174,7 +174,8 @@ final class Binding {
     if (++depth > MAX_DEPTH) {
       throw EngineException.of(
           ErrorCode.TOO_DEEP_RECURSION,
-          "with standard_sql, an expression may be nested %d levels deep",
+          "with standard_sql, an expression may be nested at most %d levels deep; compute"
+              + " a part of it in a subquery",
           MAX_DEPTH);
     }
     Value value = step.get();
@@ -182,7 +183,8 @@ final class Binding {
     if (size(value.sql()) > MAX_NODES) {
       throw new EngineException(
           ErrorCode.TOO_BIG_AST,
-          "the translation of an expression is too big, because its checks repeat their operands; compute a part of it in a subquery");
+          "with standard_sql, this expression becomes too large, because the checks for"
+              + " overflow and NULL repeat its operands; compute a part of it in a subquery");
     }
     if (depth == 0) {
       context.ifPresent(statement -> statement.read().cancellation().check());

@@ -176,7 +176,7 @@ final class CreateBinder {
         throw Refusals.unsupported(
             "a unique PRIMARY KEY with "
                 + element.text()
-                + ", which is no column of exact values without NULL,");
+                + ", which is not a NOT NULL column of an exact type,");
       }
     }
     if (key.isEmpty()) {

@@ -133,7 +133,7 @@ final class ExpressionBinder {
     Value ofRow = key(bind(written));
     if (ofSets && binding.containers.has(ofRow)) {
       throw Refusals.unsupported(
-          "an array, a map or a tuple of an outer join as a key of subtotals");
+          "an array, a map or a tuple from an outer join as a key of ROLLUP, CUBE or GROUPING SETS");
     }
     binding.containers.forget(ofRow);
     boolean marked = ofSets && ofRow.sql() instanceof FunctionCall && !ofRow.constant();
@@ -427,7 +427,7 @@ final class ExpressionBinder {
                     () ->
                         EngineException.of(
                             ErrorCode.UNKNOWN_IDENTIFIER,
-                            "%s: nothing is named %s here",
+                            "%s: there is no table or alias named %s here",
                             item.text(),
                             all.qualifier().get()))
                 .fields();

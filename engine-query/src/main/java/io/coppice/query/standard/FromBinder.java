@@ -109,7 +109,7 @@ final class FromBinder {
     if (table.database().isEmpty()
         && binding.ask(context -> context.inputs().containsKey(table.table()))
         && binding.context().inputs().get(table.table()).objects().isEmpty()) {
-      throw Refusals.unsupported("an input that is a stream");
+      throw Refusals.unsupported("a Java input table that is read as a stream");
     }
     return stored(
         new Select.Source.Table(table, Optional.empty()),
@@ -445,7 +445,7 @@ final class FromBinder {
   private Expression element(Expression written) {
     Value array = expressions.bind(written);
     if (!array.type().isArray()) {
-      throw Refusals.unsupported("ARRAY JOIN of what is no array");
+      throw Refusals.unsupported("ARRAY JOIN of a value that is not an array");
     }
     String alias = binding.fresh("_element");
     Value element = Value.of(Identifier.of(alias), array.type().children().get(0));

@@ -183,7 +183,7 @@ final class IntervalText {
   private EngineException malformed() {
     return EngineException.of(
         ErrorCode.CANNOT_PARSE_TEXT,
-        "'%s' is no interval like '2 days 3 hours' or '2 days 03:04:05'",
+        "'%s' is not an interval; expected one like '2 days 3 hours' or '2 days 03:04:05'",
         written);
   }
 }

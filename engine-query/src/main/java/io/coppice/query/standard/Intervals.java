@@ -254,7 +254,8 @@ final class Intervals {
       return of(unit, Value.of(IntervalText.amount(interval.text().get(), unit)));
     } else if (Types.isText(interval.type())) {
       throw Refusals.unsupported(
-          "an interval from a text that is no literal, instead of a product such as n * INTERVAL '1' DAY,");
+          "an interval from a text that is not a literal, instead of a product such as n *"
+              + " INTERVAL '1' DAY,");
     } else if (!isOne(interval.type())) {
       throw Refusals.types("a conversion to an interval", interval);
     }

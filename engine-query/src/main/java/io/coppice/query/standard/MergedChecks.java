@@ -63,7 +63,7 @@ final class MergedChecks {
     for (Constraint check : constraints) {
       if (!kept.contains(check) && mayBreak(check)) {
         throw Refusals.unsupported(
-            "constraint " + check.name() + ", whose values a merge or a TTL computes,");
+            "constraint " + check.name() + ", on a column whose values a merge or a TTL computes,");
       }
     }
   }

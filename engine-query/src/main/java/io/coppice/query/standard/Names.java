@@ -40,7 +40,7 @@ final class Names {
   static EngineException ambiguous(String name) {
     return EngineException.of(
         ErrorCode.AMBIGUOUS_IDENTIFIER,
-        "the name %s is ambiguous; write its table before it, or its exact case",
+        "the name %s is ambiguous; qualify it with its table, or spell it in its exact case",
         name);
   }
 

@@ -43,7 +43,8 @@ final class OuterValues {
       return value;
     } else if (binding.containers.has(value)) {
       throw Refusals.unsupported(
-          "a subquery that uses an aggregate of the outer query and gives an array, a map or a tuple");
+          "a subquery that uses an aggregate of the outer query and returns an array, a"
+              + " map or a tuple");
     }
     Expression defined = new FunctionCall("ignore", List.of(), List.copyOf(used), false);
     used.clear();

@@ -38,7 +38,8 @@ final class Patterns {
   private static String literal(String operation, Value pattern) {
     return pattern
         .text()
-        .orElseThrow(() -> Refusals.unsupported(operation + " with a pattern that is no literal"));
+        .orElseThrow(
+            () -> Refusals.unsupported(operation + " with a pattern that is not a literal"));
   }
 
   private Value string(Value value) {

@@ -104,10 +104,16 @@ final class QueryBinder {
   private Value ofStep(Value value, Value first) {
     DataType type = first.type();
     if (Types.isExact(type) && (value.type().isFloat() || value.type().scale() > type.scale())) {
-      throw Refusals.types("a recursive query whose first operand would round", first, value);
+      throw Refusals.types(
+          "a recursive query whose first SELECT would round the values of later steps",
+          first,
+          value);
     }
     if (type.isNumber() && Types.isText(value.type())) {
-      throw Refusals.types("a recursive query whose first operand needs a CAST", first, value);
+      throw Refusals.types(
+          "a recursive query whose first SELECT has a number where later steps have a text",
+          first,
+          value);
     }
     return binding.conversions.nullable(binding.conversions.cast(value, type));
   }

@@ -79,7 +79,9 @@ public final class ReadTypes {
         if (basis.contains(name) && !basis.contains(name + type(column))) {
           throw EngineException.of(
               ErrorCode.INCOMPATIBLE_COLUMNS,
-              "a query reads other types than the statement was translated for; run it again on this server, or set %s = 1",
+              "a column that the statement reads has another type on this server than where"
+                  + " the statement was checked; run it again on this server, or set %s = 1 to"
+                  + " accept wrong values",
               ChangeKeys.COPPICE_ALLOW_VALUE_LOSS);
         }
       }

@@ -14,7 +14,9 @@ final class Refusals {
 
   static EngineException unsupported(String what) {
     return EngineException.of(
-        ErrorCode.NOT_IMPLEMENTED, "%s is not supported with standard_sql", what);
+        ErrorCode.NOT_IMPLEMENTED,
+        "%s is not supported with standard_sql; docs/sql/standard.md has the alternatives",
+        what);
   }
 
   /** Throws a refusal that names the setting which forces the statement, unless that is set. */
@@ -43,7 +45,7 @@ final class Refusals {
   static EngineException notNull(String column) {
     return EngineException.of(
         ErrorCode.CANNOT_INSERT_NULL_IN_ORDINARY_COLUMN,
-        "column %s is NOT NULL, and needs a value",
+        "column %s is NOT NULL, and needs a value; give it one, or give the column a DEFAULT",
         column);
   }
 

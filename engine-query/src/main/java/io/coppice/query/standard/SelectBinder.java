@@ -70,7 +70,8 @@ final class SelectBinder {
     items = select.items().stream().flatMap(item -> expressions.expand(item).stream()).toList();
     if (items.isEmpty()) {
       throw new EngineException(
-          ErrorCode.EMPTY_LIST_OF_COLUMNS_PASSED, "SELECT names no column that there is");
+          ErrorCode.EMPTY_LIST_OF_COLUMNS_PASSED,
+          "the SELECT list matches no column; check its patterns and EXCEPT");
     }
     Stream.of(items, select.where().stream().toList(), select.groupBy())
         .flatMap(List::stream)
@@ -198,7 +199,8 @@ final class SelectBinder {
         || number.value().compareTo(BigInteger.valueOf(items.size())) > 0) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "position %s is not one of the %d columns of SELECT",
+          "the position %s in ORDER BY or a similar clause is not one of the %d columns of"
+              + " the SELECT list",
           number.value(),
           items.size());
     }
@@ -217,7 +219,8 @@ final class SelectBinder {
     if (named.size() > 1) {
       throw EngineException.of(
           ErrorCode.AMBIGUOUS_IDENTIFIER,
-          "ORDER BY %s: several columns have that name",
+          "ORDER BY %s: several columns have that name; use the column's position, or give"
+              + " it an alias",
           written.text());
     }
     Value value =

@@ -213,7 +213,8 @@ public final class StandardStatements {
         && TargetTable.of(context, name).create().engineName().endsWith("MergeTree")) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "with standard_sql an UPDATE or DELETE is atomic, which table %s does not support; ALTER TABLE … UPDATE or DELETE changes it part by part",
+          "with standard_sql an UPDATE or DELETE must be atomic, which table %s does not"
+              + " support; use ALTER TABLE … UPDATE or DELETE, which changes it part by part",
           name.text());
     }
   }

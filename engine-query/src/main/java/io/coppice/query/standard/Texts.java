@@ -143,7 +143,7 @@ final class Texts {
   /** Of a character that is given twice, the first counts. For ClickHouse, the last does. */
   private Value translated(Value text, Value from, Value to) {
     if (from.text().isEmpty() || to.text().isEmpty()) {
-      throw Refusals.unsupported("translate with characters that are no literals");
+      throw Refusals.unsupported("translate with characters that are not literals");
     }
     int[] old = from.text().get().codePoints().toArray();
     int[] replacing = to.text().get().codePoints().toArray();
@@ -259,7 +259,7 @@ final class Texts {
     String set =
         characters
             .text()
-            .orElseThrow(() -> Refusals.unsupported("TRIM of characters that are no literal"));
+            .orElseThrow(() -> Refusals.unsupported("TRIM of characters that are not a literal"));
     if (set.isEmpty()) {
       return text;
     }

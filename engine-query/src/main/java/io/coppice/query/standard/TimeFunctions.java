@@ -200,7 +200,8 @@ final class TimeFunctions {
         || !ArgumentKind.TIMESTAMP.takes(given)
         || origin.filter(one -> !ArgumentKind.TIMESTAMP.takes(one)).isPresent()) {
       throw Refusals.unsupported(
-          "a bucket other than of one unit, for a date or a timestamp and from another,");
+          "a time bucket with a width of several units, or for a value or an origin that"
+              + " is not a date or a timestamp,");
     }
     List<Value> times = unified(given, origin.orElse(given));
     Value amount = calls.call("toInt64", width);

@@ -25,7 +25,7 @@ final class TimeParts {
   private static String unit(Value written) {
     return written
         .text()
-        .orElseThrow(() -> Refusals.unsupported("a unit of time that is no literal"))
+        .orElseThrow(() -> Refusals.unsupported("a unit of time that is not a literal"))
         .toLowerCase(Locale.ROOT);
   }
 
@@ -73,7 +73,7 @@ final class TimeParts {
                 () ->
                     EngineException.of(
                         ErrorCode.BAD_ARGUMENTS,
-                        "%s is no unit such as YEAR, DAY, DOW, SECOND or EPOCH",
+                        "%s is not a unit of time such as YEAR, DAY, DOW, SECOND or EPOCH",
                         unit));
     DataType type = Types.nullable(PlainType.INT64, time.nullable());
     return new Value(

@@ -204,7 +204,7 @@ final class Times {
     } catch (DateTimeException e) {
       throw new EngineException(
           ErrorCode.CANNOT_PARSE_DATETIME,
-          "'%s' is no value of %s: %s".formatted(text, type.text(), e.getMessage()),
+          "'%s' is not a valid value of %s: %s".formatted(text, type.text(), e.getMessage()),
           e);
     }
     Years year = new Years(time.getYear(), time.getYear());

@@ -40,7 +40,9 @@ final class TimesOfDay {
     String text = written.strip();
     if (!text.matches(TEXT)) {
       throw EngineException.of(
-          ErrorCode.CANNOT_PARSE_DATETIME, "'%s' is no time of day like 03:04:05", written);
+          ErrorCode.CANNOT_PARSE_DATETIME,
+          "'%s' is not a time of day; expected one like 03:04:05",
+          written);
     }
     return (text.indexOf(':') == 1 ? "0" : "")
         + text

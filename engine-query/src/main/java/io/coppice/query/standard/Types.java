@@ -118,7 +118,8 @@ final class Types {
     if (scale > maxDigits) {
       throw EngineException.of(
           ErrorCode.DECIMAL_OVERFLOW,
-          "a result would have %d digits after the point, and %d is the most",
+          "the result would have %d digits after the point, but at most %d are possible;"
+              + " CAST an operand to a smaller scale",
           scale,
           maxDigits);
     }

@@ -145,7 +145,7 @@ final class UncheckedCommands {
       }
     } else if (!HARMLESS.contains(command.getClass())
         && !CHECKED_ELSEWHERE.contains(command.getClass())) {
-      throw Refusals.unsupported(command.text() + ", which has no rule,");
+      throw Refusals.unsupported("the command " + command.text());
     }
   }
 

@@ -158,7 +158,7 @@ public final class UpsertBinder {
     if (join.expressions.hasAggregates() || join.expressions.hasWindows()) {
       throw EngineException.of(
           ErrorCode.ILLEGAL_AGGREGATION,
-          "%s takes an aggregate or window function only in a subquery",
+          "%s allows an aggregate or window function only inside a subquery; move it into one",
           upsert.form().words());
     }
     choices.add(Value.of(0));
@@ -214,7 +214,7 @@ public final class UpsertBinder {
           || column.defaultKind() == DefaultKind.ALIAS) {
         throw EngineException.of(
             ErrorCode.ILLEGAL_COLUMN,
-            "column %s is %s: it is computed and cannot be given",
+            "column %s is %s: it is computed and cannot be given; leave it out of the statement",
             column.name(),
             column.defaultKind());
       }

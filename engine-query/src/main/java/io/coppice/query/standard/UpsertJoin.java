@@ -184,7 +184,8 @@ final class UpsertJoin {
     if (!written.isEmpty() && !Set.copyOf(written).equals(Set.copyOf(key))) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "ON CONFLICT names %s, but the unique key of table %s is %s",
+          "ON CONFLICT names %s, but the unique key of table %s is %s; name that key, or"
+              + " use MERGE INTO",
           written,
           table.name().text(),
           key);

@@ -98,7 +98,8 @@ public final class ViewSources {
       if (!local || source(create(context, view)).isEmpty()) {
         throw EngineException.of(
             ErrorCode.NOT_IMPLEMENTED,
-            "view %s uses column %s, and would cut the values of its new type; drop the view, change the type, and create the view again",
+            "view %s uses column %s, and would truncate the values of its new type; drop the"
+                + " view, change the type, and create the view again",
             view.text(),
             column);
       }

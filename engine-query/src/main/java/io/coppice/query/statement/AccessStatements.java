@@ -69,14 +69,16 @@ final class AccessStatements {
       }
       if (inner instanceof AccessStatement.Grant grant && grant.current()) {
         throw new EngineException(
-            ErrorCode.NOT_IMPLEMENTED, "GRANT CURRENT GRANTS takes no ON CLUSTER");
+            ErrorCode.NOT_IMPLEMENTED,
+            "GRANT CURRENT GRANTS takes no ON CLUSTER; run it on each server");
       }
       return new OnCluster(on.cluster(), prepared(inner));
     }
     if (statement instanceof AccessStatement.Define define) {
       if (define.mode() == AccessStatement.Mode.ATTACH) {
         throw new EngineException(
-            ErrorCode.SYNTAX_ERROR, "ATTACH is the form in which access is stored; use CREATE");
+            ErrorCode.SYNTAX_ERROR,
+            "ATTACH of a user, role or other access entity is only the stored form; use CREATE");
       }
       List<Clause> clauses =
           define.clauses().stream()
@@ -143,7 +145,8 @@ final class AccessStatements {
     if (!columns.contains(name) && !related.isEmpty()) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "%s is no column of %s, and privileges are revoked by column; name %s, or grant a view of the allowed parts",
+          "%s is not a column of %s, and privileges can be revoked only for whole columns;"
+              + " name %s, or grant a view of the allowed subcolumns",
           name,
           path.get(1),
           String.join(", ", related));
@@ -206,7 +209,7 @@ final class AccessStatements {
               name -> {
                 throw EngineException.of(
                     ErrorCode.HAVE_DEPENDENT_OBJECTS,
-                    "user %s is the definer of view %s; drop or replace that first",
+                    "user %s is the definer of view %s; drop or replace that view first",
                     name.text(),
                     table.name().text());
               });
@@ -226,7 +229,7 @@ final class AccessStatements {
                 } else if (!roles.all()) {
                   throw EngineException.of(
                       ErrorCode.SET_NON_GRANTED_ROLE,
-                      "%s is not granted to this user",
+                      "%s is not granted to this user; an administrator must GRANT it first",
                       role.described());
                 }
               }

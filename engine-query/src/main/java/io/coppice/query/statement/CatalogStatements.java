@@ -213,7 +213,8 @@ final class CatalogStatements {
     if (detach.permanently()) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "DETACH DATABASE %s PERMANENTLY: databases are detached until the next start only",
+          "DETACH DATABASE %s PERMANENTLY is not supported; leave PERMANENTLY out, and the"
+              + " database stays detached until the next start",
           detach.name().text());
     }
     engine.detachDatabase(detach.name().table(), detach.ifExists());

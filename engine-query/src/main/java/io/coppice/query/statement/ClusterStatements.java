@@ -81,7 +81,9 @@ final class ClusterStatements {
   private void requireAllowed() {
     if (!LimitKeys.ALLOW_DISTRIBUTED_DDL.in(settings)) {
       throw new EngineException(
-          ErrorCode.QUERY_IS_PROHIBITED, "ON CLUSTER is forbidden by allow_distributed_ddl = 0");
+          ErrorCode.QUERY_IS_PROHIBITED,
+          "ON CLUSTER is forbidden by allow_distributed_ddl = 0; set it to 1, or run the"
+              + " statement on each server");
     }
   }
 
@@ -127,8 +129,8 @@ final class ClusterStatements {
     if (version == 1 && settings.keySet().stream().anyMatch(DefinerLimits::isLimit)) {
       throw new EngineException(
           ErrorCode.BAD_ARGUMENTS,
-          "an entry of distributed_ddl_entry_format_version = 1 cannot carry the user's limits; use"
-              + " a later version");
+          "ON CLUSTER with distributed_ddl_entry_format_version = 1 cannot pass on the"
+              + " user's limits; set a later version");
     }
     if (settings.containsKey(Settings.MAX_EXECUTION_TIME)) {
       forwarded.put(Settings.MAX_EXECUTION_TIME, settings.get(Settings.MAX_EXECUTION_TIME));
@@ -151,8 +153,8 @@ final class ClusterStatements {
       if (!key.agrees(settings, Map.of())) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
-            "an entry of distributed_ddl_entry_format_version = 1 cannot carry %s, which may change"
-                + " the rows of this statement",
+            "ON CLUSTER with distributed_ddl_entry_format_version = 1 cannot pass on the"
+                + " setting %s, which may change the rows of this statement; set a later version",
             key);
       }
     }
@@ -217,8 +219,8 @@ final class ClusterStatements {
     if (version == 1 && forwarded.containsKey(Settings.TIMEZONE)) {
       throw new EngineException(
           ErrorCode.BAD_ARGUMENTS,
-          "an entry of distributed_ddl_entry_format_version = 1 cannot carry session_timezone; name"
-              + " the zone in the expressions");
+          "ON CLUSTER with distributed_ddl_entry_format_version = 1 cannot pass on"
+              + " session_timezone; set a later version, or name the zone in the expressions");
     }
     return node.submit(
         new DdlEntry(
@@ -252,7 +254,8 @@ final class ClusterStatements {
       RowPlaces.checkSteps(steps.stream().map(Alter.class::cast).toList(), settings);
     }
     if (StatementDeclarations.of(given).log() == DdlLog.NONE) {
-      throw EngineException.of(ErrorCode.BAD_ARGUMENTS, "%s takes no ON CLUSTER", given.text());
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS, "%s cannot run ON CLUSTER; run it on each server", given.text());
     }
     Statement statement = qualified(given, cluster);
     if (statement instanceof CreateDatabase create

@@ -68,7 +68,8 @@ public final class DatabaseStatements {
   public static EngineException onCluster(String database) {
     return EngineException.of(
         ErrorCode.INCORRECT_QUERY,
-        "the Replicated database %s takes this statement to all its replicas; leave ON CLUSTER out",
+        "the Replicated database %s sends this statement to all its replicas by itself;"
+            + " leave ON CLUSTER out",
         database);
   }
 

@@ -52,7 +52,8 @@ public final class EntrySettings {
             // ClickHouse may have applied it already, and its text does not tell.
             throw EngineException.of(
                 ErrorCode.NOT_IMPLEMENTED,
-                "setting %s is not supported in a DDL entry of ClickHouse; write the definition out",
+                "setting %s is not supported in a DDL entry of ClickHouse; write the definition"
+                    + " out, without relying on that setting",
                 name);
           }
           if (!OF_USERS.contains(name)

@@ -74,7 +74,8 @@ public record Execution(
       if (standard != QueryKeys.STANDARD_SQL.in(session.settings())) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
-            "%s decides how a statement is read, so its SETTINGS clause cannot change it; use SET",
+            "%s decides how a statement is parsed, so the statement's own SETTINGS clause"
+                + " cannot change it; use SET",
             QueryKeys.STANDARD_SQL);
       }
       if (standard) {

@@ -56,7 +56,9 @@ final class ExistingUuids {
         && !(create.ifNotExists() && local(create.name().in(context.database())).isPresent())) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "the ZooKeeper path of table %s has the macro {uuid}, so with a new UUID it would be no replica of any other table; add ON CLUSTER, give the UUID of its replicas, or give a path without {uuid}",
+          "the ZooKeeper path of table %s has the macro {uuid}, and this table would get a"
+              + " new UUID, so it would not replicate with any other server; add ON CLUSTER,"
+              + " give the UUID of its replicas, or give a path without {uuid}",
           create.table());
     }
   }

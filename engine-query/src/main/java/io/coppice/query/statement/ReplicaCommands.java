@@ -101,7 +101,7 @@ final class ReplicaCommands {
             && replication.place(table).equals(place)) {
           throw EngineException.of(
               ErrorCode.TABLE_WAS_NOT_DROPPED,
-              "%s: that is the table %s here; use DROP TABLE",
+              "%s: that replica is this server's own table %s; use DROP TABLE to remove it",
               drop.text(),
               table.name().text());
         }
@@ -148,7 +148,9 @@ final class ReplicaCommands {
         .orElseThrow(
             () ->
                 EngineException.of(
-                    ErrorCode.BAD_ARGUMENTS, "table %s is not replicated", name.text()));
+                    ErrorCode.BAD_ARGUMENTS,
+                    "table %s is not replicated, and this statement needs a replicated table",
+                    name.text()));
   }
 
   static Stream<ReplicatedTable> replicas(List<Table> tables) {

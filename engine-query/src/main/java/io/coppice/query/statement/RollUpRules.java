@@ -65,7 +65,9 @@ final class RollUpRules {
       if (keys.contains(set.column()) && !chooses(set.expression(), set.column())) {
         throw EngineException.of(
             ErrorCode.BAD_TTL_EXPRESSION,
-            "TTL GROUP BY computes new values for the key column %s. With %s = 1, only the groups that stay in their partition and order are aggregated",
+            "TTL GROUP BY computes new values for the key column %s, which could move rows"
+                + " out of order; remove that assignment. With %s = 1 the rule is kept, and only"
+                + " the groups that stay in their partition and order are aggregated",
             set.column(),
             ChangeKeys.ALLOW_SUSPICIOUS_TTL_EXPRESSIONS);
       }
@@ -77,7 +79,9 @@ final class RollUpRules {
       if (!isRepeatable(set.expression(), set.column(), group)) {
         throw EngineException.of(
             ErrorCode.BAD_TTL_EXPRESSION,
-            "TTL GROUP BY: %1$s = %2$s would change each time that a merge aggregates its own results. Aggregate the column itself, as in %1$s = sum(%1$s); to count rows, give it DEFAULT 1. %3$s = 1 keeps the rule",
+            "TTL GROUP BY: %1$s = %2$s would change each time that a merge aggregates its"
+                + " own results. Aggregate the column itself, as in %1$s = sum(%1$s); to count"
+                + " rows, give it DEFAULT 1. With %3$s = 1 the rule is kept, and its values drift",
             set.column(),
             set.expression().text(),
             ChangeKeys.ALLOW_SUSPICIOUS_TTL_EXPRESSIONS);

@@ -100,7 +100,9 @@ final class Safeguards {
     if (StatementDeclarations.of(statement).effect() == Effect.DDL
         && !LimitKeys.ALLOW_DDL.in(context.settings())) {
       throw EngineException.of(
-          ErrorCode.QUERY_IS_PROHIBITED, "DDL statements are forbidden by allow_ddl = 0");
+          ErrorCode.QUERY_IS_PROHIBITED,
+          "DDL statements are forbidden by allow_ddl = 0; use a session or a user without"
+              + " that setting");
     }
     if (statement instanceof CreateTable create) {
       create.dictionary().ifPresent(new DictionaryStatements(context)::requireAllowed);

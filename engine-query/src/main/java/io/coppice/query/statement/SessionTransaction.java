@@ -124,7 +124,9 @@ public final class SessionTransaction {
     if (begins == open.isPresent()) {
       throw new EngineException(
           ErrorCode.INVALID_TRANSACTION,
-          begins ? "the session has a transaction already" : "the session has no transaction");
+          begins
+              ? "the session already has an open transaction; COMMIT or ROLLBACK it first"
+              : "the session has no open transaction; begin one with BEGIN TRANSACTION");
     }
 
     switch (statement.kind()) {

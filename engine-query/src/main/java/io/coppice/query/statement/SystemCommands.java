@@ -259,7 +259,9 @@ final class SystemCommands {
         .orElseThrow(
             () ->
                 EngineException.of(
-                    ErrorCode.BAD_ARGUMENTS, "%s: the view has no REFRESH", statement.text()));
+                    ErrorCode.BAD_ARGUMENTS,
+                    "%s: the view has no REFRESH clause, which this command needs",
+                    statement.text()));
   }
 
   /** Returns a row for each changed key that is not in force yet. */
@@ -278,7 +280,7 @@ final class SystemCommands {
             () ->
                 EngineException.of(
                     ErrorCode.NOT_IMPLEMENTED,
-                    "%s needs a server; a program uses Engine.reconfiguration()",
+                    "%s works only on a server; in a Java program, use Engine.reconfiguration()",
                     statement.text()));
   }
 

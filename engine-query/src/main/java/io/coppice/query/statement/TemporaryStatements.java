@@ -66,7 +66,10 @@ final class TemporaryStatements {
     } else if (tables.find(name).isPresent() || !drop.ifExists()) {
       if (((MemoryTable) tables.require(name)).rowCount() > 0 && drop.ifEmpty()) {
         throw EngineException.of(
-            ErrorCode.TABLE_NOT_EMPTY, "table %s has rows and IF EMPTY was given", name.text());
+            ErrorCode.TABLE_NOT_EMPTY,
+            "table %s has rows and IF EMPTY was given, so nothing was changed; leave IF"
+                + " EMPTY out to delete them",
+            name.text());
       }
       tables.drop(name.table());
     }
@@ -88,7 +91,7 @@ final class TemporaryStatements {
     if (create.database().isPresent()) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "temporary table %s cannot be in a database",
+          "temporary table %s cannot be in a database; write its name without a database",
           create.name().text());
     }
     if (tables.find(create.name()).isPresent() && !create.orReplace()) {

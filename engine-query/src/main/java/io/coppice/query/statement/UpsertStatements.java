@@ -127,7 +127,7 @@ public final class UpsertStatements {
     if (new Inserts(context).namesRows()) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "%s is never deduplicated, so it takes no %s and no producer",
+          "%s is never deduplicated, so it cannot have %s or a producer; leave them out",
           upsert.form().words(),
           InsertKeys.INSERT_DEDUPLICATION_TOKEN);
     }

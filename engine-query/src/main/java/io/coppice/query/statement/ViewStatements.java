@@ -62,7 +62,7 @@ final class ViewStatements {
     if (kind == TableKind.TABLE && dictionary.equals(Optional.of(true))) {
       throw EngineException.of(
           ErrorCode.CANNOT_DETACH_DICTIONARY_AS_TABLE,
-          "%s is a dictionary; say DICTIONARY instead of TABLE",
+          "%s is a dictionary; write DICTIONARY instead of TABLE",
           name.text());
     }
     if (kind == TableKind.VIEW

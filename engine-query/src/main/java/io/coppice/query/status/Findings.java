@@ -92,7 +92,7 @@ final class Findings {
                         "problem",
                         "There are %s more %s."
                             .formatted(found.size() - MAX_OF_A_KIND, kind.plural()))
-                    .with("next_step", "They are listed when those above are solved."));
+                    .with("next_step", "They are listed once the findings above are solved."));
           }
         });
     return all;
@@ -133,7 +133,7 @@ final class Findings {
           FindingKind.DISKS,
           Fact.error(
               "Disk %s fails: %s.".formatted(disk.name(), disk.failure().get()),
-              "Bring it back. Its parts cannot be read or written until then."));
+              "Reconnect or repair the disk. Its parts cannot be read or written until then."));
     } else if (!disk.remote()) {
       ofDisk(new DiskUsage(disk.path(), disk.freeBytes(), disk.totalBytes()));
     }
@@ -183,7 +183,8 @@ final class Findings {
                     Fact.error(
                         "The replica of database %s is stuck: %s."
                             .formatted(database.name(), problem.message()),
-                        "It misses the DDL of the other replicas, and refuses inserts. Remove the cause, then run SYSTEM SYNC DATABASE REPLICA %s."
+                        ("The replica misses the DDL of the other replicas, and refuses inserts. Remove"
+                                + " the cause, then run SYSTEM SYNC DATABASE REPLICA %s.")
                             .formatted(Identifiers.backQuoteIfNeeded(database.name()))));
               });
     }
@@ -193,7 +194,7 @@ final class Findings {
             FindingKind.MISSED_STATEMENTS,
             Fact.error(
                 "T" + lag.reason().substring(1) + ".",
-                "Inserts into the tables concerned wait or fail until it has. Send them to another"
+                "Inserts into the tables concerned wait or fail until then. Send them to another"
                     + " replica meanwhile."));
       }
     }
@@ -212,7 +213,8 @@ final class Findings {
     add(
         FindingKind.SET_ASIDE_TABLES,
         Fact.error(
-            "Table %s was set aside with its rows, because it did not fit the definitions of its Replicated database."
+            ("Table %s was set aside with its rows, because it differed from the definition"
+                    + " of its Replicated database.")
                 .formatted(table.text()),
             "Copy the rows that you need with INSERT SELECT. Then drop it, or move it to another"
                 + " database."));
@@ -224,7 +226,9 @@ final class Findings {
         Fact.warning(
             "The replica of the dropped table %s is kept: %s."
                 .formatted(replica.table().text(), replica.reason()),
-            "Keep this server running until they have fetched, or drop the table there too. Copy the detached parts that they lack. To give the rows up: %s."
+            ("Keep this server running until the other replicas have fetched its parts, or"
+                    + " drop the table there too. Copy the detached parts that they lack. To give the"
+                    + " rows up: %s.")
                 .formatted(replica.giveUp())));
   }
 
@@ -317,12 +321,13 @@ final class Findings {
           FindingKind.UNAVAILABLE_TABLES,
           Fact.error(
               problem,
-              "Its data is kept. Remove the cause. Unless it only waits for its store, then restart"
-                  + " the server."));
+              "The table's data is kept. Remove the cause, and restart the server. A table"
+                  + " that only waits for its object store needs no restart."));
     } else {
       add(
           FindingKind.UNSUPPORTED_TABLES,
-          Fact.warning(problem, "It is left as it is. Use it or drop it in ClickHouse."));
+          Fact.warning(
+              problem, "Coppice leaves the table as it is. Use it or drop it in ClickHouse."));
     }
   }
 
@@ -391,7 +396,7 @@ final class Findings {
         add(
             FindingKind.UNKNOWN_PRODUCERS,
             Fact.error(
-                "Table %s does not know which rows it has of %s, such as '%s', and refuses their inserts."
+                "Table %s does not know the positions of %s, such as '%s', and refuses their inserts."
                     .formatted(name, count(unknown.size(), "producer"), unknown.get(0)),
                 "State each position with SYSTEM SET PRODUCER, or forget it with SYSTEM DROP"
                     + " PRODUCER."));
@@ -453,7 +458,8 @@ final class Findings {
           Fact.error(
               "Table %s refuses reads while it catches up, because it may have only a part of a transaction."
                   .formatted(name),
-              "Read system.replication_queue for it, and for the tables that transactions write with it."));
+              "Read system.replication_queue for this table, and for the tables that"
+                  + " transactions write with it."));
       return;
     }
     List<QueueInfo> queue = figures.queueSize() == 0 ? List.of() : replica.queue();

@@ -187,7 +187,7 @@ public final class SystemAccess {
   public static void require(Permissions access, String table) {
     Rule rule = RULES.get(table);
     if (rule == null && access.user().isPresent()) {
-      throw access.denied("no rule says who may read system." + table);
+      throw access.denied("system." + table + " has no rule for access rights, so it is refused");
     }
     if (access.isUnfiltered()) {
       requireUnfiltered(access, TableName.of(SystemTables.DATABASE, table));
@@ -200,8 +200,8 @@ public final class SystemAccess {
       throw access.denied(
           "system."
               + table
-              + " may quote any data, so it needs a grant of its own, or SELECT ON *.* with no"
-              + " revoke and no row policy");
+              + " can show values of any table, so it needs SELECT on exactly that table, or"
+              + " SELECT ON *.* with no revoke and no row policy");
     }
   }
 

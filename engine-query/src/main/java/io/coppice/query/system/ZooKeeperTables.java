@@ -124,14 +124,18 @@ final class ZooKeeperTables {
         && !LimitKeys.ALLOW_UNRESTRICTED_READS_FROM_KEEPER.inTexts(asked.settings())) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "system.zookeeper needs a condition path = '…' or path IN (…); allow_unrestricted_reads_from_keeper = 1 reads the whole tree");
+          "system.zookeeper needs a condition path = '…' or path IN (…); add one, or set"
+              + " allow_unrestricted_reads_from_keeper = 1 to read the whole tree");
     }
     List<SystemRow> rows = new ArrayList<>();
     for (String name :
         asked.only().apply("zookeeperName").orElse(Set.of(ReplicationConfig.DEFAULT))) {
       if (!ensembles.containsKey(name)) {
         throw EngineException.of(
-            ErrorCode.BAD_ARGUMENTS, "there is no ZooKeeper %s, but %s", name, ensembles.keySet());
+            ErrorCode.BAD_ARGUMENTS,
+            "no ZooKeeper named %s is configured; the configured ones are %s",
+            name,
+            ensembles.keySet());
       }
       Coordinator session = ensembles.get(name).session();
       session.sync();

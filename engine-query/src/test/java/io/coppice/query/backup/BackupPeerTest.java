@@ -75,13 +75,15 @@ class BackupPeerTest {
       session.execute(again).close();
       assertThat(Texts.tsv(session, engine.allocator(), rows)).isEqualTo(expected);
       session.execute("ALTER TABLE d.back DROP COLUMN n").close();
-      assertThatThrownBy(() -> session.execute(again)).hasMessageContaining("the backup has");
+      assertThatThrownBy(() -> session.execute(again))
+          .hasMessageContaining("its definition differs");
       session
           .execute(
               "CREATE OR REPLACE TABLE d.back AS d.`a/ü` ENGINE = ReplacingMergeTree(v) PARTITION"
                   + " BY k % 2 ORDER BY k")
           .close();
-      assertThatThrownBy(() -> session.execute(again)).hasMessageContaining("the backup has");
+      assertThatThrownBy(() -> session.execute(again))
+          .hasMessageContaining("its definition differs");
 
       session.execute("SYSTEM STOP MERGES").close();
       assertThatThrownBy(() -> session.execute("ALTER TABLE d.`a/ü` DELETE WHERE k = 1"))

@@ -100,7 +100,7 @@ class SystemBackupTest {
     String rest =
         " FROM Disk('b', 'more') SETTINGS restore_replace_external_dictionary_source_to_null = 1";
     assertThatThrownBy(() -> sql(fresh, "RESTORE ALL" + rest))
-        .hasMessageContaining("cannot replace its source");
+        .hasMessageContaining("cannot replace this dictionary's source");
     sql(fresh, "RESTORE ALL EXCEPT TABLES default.far" + rest, "SHOW CREATE DICTIONARY near");
   }
 

@@ -220,7 +220,7 @@ class ReplicaChangesTest {
       a.run("DETACH TABLE t", "ATTACH TABLE t");
       a.awaits(failures + "'%zero%'", "1");
       a.run("DETACH TABLE t", "ALTER TABLE s UPDATE n = 2 WHERE 1", "ATTACH TABLE t");
-      a.awaits(failures + "'%has other rows%'", "1");
+      a.awaits(failures + "'%have changed since the mutation%'", "1");
       assertThat(a.tsv("SELECT sum(n) FROM t")).isEqualTo("10");
       a.run("ALTER TABLE t MODIFY SETTING mutations_allow_changed_dictionaries = 1");
       a.awaits("SELECT sum(n) FROM t", "15");

@@ -115,7 +115,7 @@ class ParquetTest {
     Path file = directory.resolve("no.parquet");
     refuses(
         ErrorCode.UNKNOWN_TYPE,
-        "has no form in Parquet",
+        "which Parquet cannot store",
         "SELECT toBFloat16(1) AS c INTO OUTFILE '" + file + "'");
     refuses(
         ErrorCode.BAD_ARGUMENTS,

@@ -553,7 +553,7 @@ class InsertIdentityTest {
       slow.add(rows);
       slow.prepare();
       insertTwice("", "VALUES (1, 1)");
-      assertThatThrownBy(slow::commit).hasMessageContaining("retry this one");
+      assertThatThrownBy(slow::commit).hasMessageContaining("retry this insert");
     }
     insertTwice("", "VALUES (0, 0), (1, 1)");
     expect(2, "overtaken");

@@ -93,7 +93,7 @@ class ScanSourcesTest {
       assertThat(rows(a, ScanCatalog.ofBackup(location, 2).newScan("default", "t")))
           .containsExactly("7|7", "7|7");
       assertThatThrownBy(() -> ScanCatalog.ofBackup(backup).databases())
-          .hasMessageContaining("name one of them");
+          .hasMessageContaining("say which one to read");
     }
   }
 

@@ -130,7 +130,7 @@ class TieredScanTest {
     run(CREATE.formatted("remote", "disk = 'far'"), "INSERT INTO remote VALUES (1, 5)");
     try (ScanPlan plan = table("remote").newScan().plan()) {
       assertThat(sum(plan.splits().get(0))).isEqualTo(5);
-      assertThatThrownBy(plan.splits().get(0)::toBytes).hasMessageContaining("no directory");
+      assertThatThrownBy(plan.splits().get(0)::toBytes).hasMessageContaining("no data directory");
     }
     ScanCatalog catalog = ScanCatalog.ofDirectory(directory.resolve("data"));
     assertThatThrownBy(catalog.newScan("default", "remote")::plan).hasMessageContaining("disk far");

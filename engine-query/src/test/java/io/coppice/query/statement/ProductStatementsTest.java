@@ -184,7 +184,8 @@ class ProductStatementsTest {
     assertThat(objects("SELECT 'tea' AS name, 1 AS n, 2 AS m"))
         .isEqualTo("{\n\t\"tea\": {\"n\":1,\"m\":2}\n}");
     assertThat(objects("SELECT 1 AS n, 'tea' AS name")).isEqualTo("{\n\t\"tea\": {\"n\":1}\n}");
-    assertThatThrownBy(() -> objects("SELECT 1 AS name")).hasMessageContaining("no String column");
+    assertThatThrownBy(() -> objects("SELECT 1 AS name"))
+        .hasMessageContaining("does not name a String column");
   }
 
   private String objects(String query) throws IOException {

@@ -219,7 +219,8 @@ class StandardWritesTest {
           "INSERT INTO t (n) SELECT length(substring('a', 1, -n)) FROM source", " in row 1 of ");
     }
     assertThat(numbers("SELECT CAST(d * 100 AS INT) FROM t")).containsExactly(200, 200);
-    assertFails("ALTER TABLE t ALTER COLUMN d SET DATA TYPE DECIMAL(9, 4)", "would cut the values");
+    assertFails(
+        "ALTER TABLE t ALTER COLUMN d SET DATA TYPE DECIMAL(9, 4)", "would truncate the values");
     run("CREATE VIEW typed (n SMALLINT) AS SELECT n * 100000 AS n FROM source");
     assertThatThrownBy(() -> numbers("SELECT n FROM typed")).hasMessageContaining("Int16");
   }
@@ -694,7 +695,7 @@ class StandardWritesTest {
             List.of("ADD COLUMN z INT NOT NULL", insert, "NOT NULL"),
             List.of("ADD COLUMN z INT DEFAULT a", insert, "not constant"),
             List.of("ADD COLUMN z VARCHAR(2) MATERIALIZED a", insert, "length_of_z"),
-            List.of("CLEAR COLUMN a", check, "translated for"),
+            List.of("CLEAR COLUMN a", check, "changed since the statement was checked"),
             List.of("ATTACH PARTITION tuple() FROM loose", check, "violates"))) {
       run("CREATE OR REPLACE TABLE t (a INT, b INT)");
       String alter =
@@ -816,7 +817,7 @@ class StandardWritesTest {
     run("CREATE TABLE t (a INT)", "INSERT INTO t VALUES (0), (NULL)");
     assertFails("ALTER TABLE t ADD COLUMN z INT MATERIALIZED 1 / a", "division by zero");
     assertFails("ALTER TABLE t ADD COLUMN z INT NOT NULL MATERIALIZED a", "NULL");
-    assertFails("ALTER TABLE t ADD COLUMN z BIGINT MATERIALIZED rand()", "or varies");
+    assertFails("ALTER TABLE t ADD COLUMN z BIGINT MATERIALIZED rand()", "or is not constant");
     run("ALTER TABLE t ADD COLUMN z INT MATERIALIZED a + 1", "OPTIMIZE TABLE t FINAL");
     assertThat(numbers("SELECT max(z) FROM t")).containsExactly(1);
   }

@@ -120,7 +120,7 @@ class UniqueKeyTest {
       transaction.commit();
     }
     String again = restore + " SETTINGS coppice_skip_mutations = 1";
-    assertThatThrownBy(() -> plain.update(again)).hasMessageContaining("removed since");
+    assertThatThrownBy(() -> plain.update(again)).hasMessageContaining("have since been deleted");
     plain.update("INSERT INTO t VALUES (3, 3)");
     assertDuplicate(() -> plain.update(again + ", coppice_allow_removed_parts = 1"));
     assertThat(ids()).containsExactly(1, 2, 3);

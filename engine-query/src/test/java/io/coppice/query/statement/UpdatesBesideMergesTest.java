@@ -371,7 +371,7 @@ class UpdatesBesideMergesTest {
         update + later,
         "SYSTEM STOP MERGES t");
     assertThatThrownBy(() -> world.sql("ALTER TABLE t " + alter + later))
-        .hasMessageContaining("is not finished yet");
+        .hasMessageContaining("system.mutations shows that it is done");
     world.sql("SYSTEM START MERGES t", "ALTER TABLE t " + alter + later);
     world.sql("ALTER TABLE t APPLY PATCHES");
     assertThat(world.sql("SELECT " + column + " FROM t")).isEqualTo(expected);
@@ -389,7 +389,7 @@ class UpdatesBesideMergesTest {
         "ALTER TABLE t ADD COLUMN m Int64 MATERIALIZED k + z");
     for (String input : List.of("w", "y")) {
       assertThatThrownBy(() -> world.sql("ALTER TABLE t ADD COLUMN o Int64 DEFAULT " + input))
-          .hasMessageContaining("is not finished yet");
+          .hasMessageContaining("system.mutations shows that it is done");
     }
     world.sql("SYSTEM START MERGES t", "ALTER TABLE t APPLY PATCHES");
     assertThat(world.sql("SELECT w, y, m FROM t")).isEqualTo("2 3 6");

@@ -479,7 +479,8 @@ class SmallCommitsTest {
               disk.failAt(disk.operationCount());
             }
           });
-      assertThatThrownBy(() -> sql("INSERT INTO a VALUES (1, 1)")).hasMessageContaining("undoing");
+      assertThatThrownBy(() -> sql("INSERT INTO a VALUES (1, 1)"))
+          .hasMessageContaining("being undone");
       if (largeLog) {
         assertThatThrownBy(() -> sql(statement)).hasMessageContaining("space");
         engine.close();

@@ -121,7 +121,8 @@ public final class PartReceiver {
     if (!received.isEmpty()) {
       throw EngineException.of(
           ErrorCode.UNEXPECTED_FILE_IN_DATA_PART,
-          "%s was sent, and checksums.txt does not list it",
+          "another replica sent the file %s, which the part's checksums.txt does not list;"
+              + " run CHECK TABLE on that replica",
           directory.describe(received.keySet().iterator().next()));
     }
     return PartHeader.of(content(ColumnsFile.NAME), checksums);
@@ -131,7 +132,7 @@ public final class PartReceiver {
     if (sizeBytes > SMALL_BYTES && sizeBytes > directory.freeBytes()) {
       throw EngineException.of(
           ErrorCode.NOT_ENOUGH_SPACE,
-          "fetching into %s takes %d bytes more, and %d are free",
+          "fetching into %s needs %d more bytes, but only %d are free; free some disk space",
           directory.describe(""),
           sizeBytes,
           directory.freeBytes());
@@ -150,7 +151,7 @@ public final class PartReceiver {
     if (received.containsKey(file.name()) || received.size() == MAX_FILES) {
       throw EngineException.of(
           ErrorCode.UNEXPECTED_FILE_IN_DATA_PART,
-          "%s was sent twice, or after %d other files",
+          "another replica sent the file %s twice, or sent more than %d files for one part",
           directory.describe(file.name()),
           MAX_FILES);
     }
@@ -158,7 +159,7 @@ public final class PartReceiver {
     if (file.sizeBytes() < 0 || file.sizeBytes() > mostBytes) {
       throw EngineException.of(
           ErrorCode.BAD_SIZE_OF_FILE_IN_DATA_PART,
-          "%s is said to have %d bytes, and %d are left of the part",
+          "another replica announced %s with %d bytes, but only %d bytes of the part are left",
           directory.describe(file.name()),
           file.sizeBytes(),
           mostBytes);
@@ -256,7 +257,9 @@ public final class PartReceiver {
     ChecksumsFile.Entry found = received.remove(path);
     if (found == null) {
       throw EngineException.of(
-          ErrorCode.NO_FILE_IN_DATA_PART, "%s was not sent", directory.describe(path));
+          ErrorCode.NO_FILE_IN_DATA_PART,
+          "the other replica did not send %s, which the part needs",
+          directory.describe(path));
     }
     return found;
   }
@@ -266,7 +269,7 @@ public final class PartReceiver {
     if (found.sizeBytes() != expected.sizeBytes() || !found.hash().equals(expected.hash())) {
       throw EngineException.of(
           ErrorCode.CHECKSUM_DOESNT_MATCH,
-          "%s came with %d bytes and the hash %s, and %s says %d and %s",
+          "the fetched file %s has %d bytes and the hash %s, but %s says %d and %s",
           directory.describe(path),
           found.sizeBytes(),
           found.hash(),

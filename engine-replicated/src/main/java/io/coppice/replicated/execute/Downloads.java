@@ -135,7 +135,8 @@ public final class Downloads {
         replica.registry().deleteTemporary(directory);
         throw replica.error(
             ErrorCode.CHECKSUM_DOESNT_MATCH,
-            "part %s has other checksums than %s says it has; CHECK TABLE there",
+            "the fetched part %s has other checksums than %s has announced; run CHECK TABLE"
+                + " on that replica",
             part,
             source);
       }

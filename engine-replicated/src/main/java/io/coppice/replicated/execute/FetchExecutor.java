@@ -217,7 +217,9 @@ final class FetchExecutor {
   Optional<Downloads.Received> download(QueueEntry entry, PartName part) throws IOException {
     if (replica.stopped().contains(Activity.FETCHES)) {
       throw replica.error(
-          ErrorCode.NO_REPLICA_HAS_PART, "part %s has to be fetched; SYSTEM START FETCHES", part);
+          ErrorCode.NO_REPLICA_HAS_PART,
+          "part %s has to be fetched, but fetches are stopped; run SYSTEM START FETCHES",
+          part);
     }
     if (replica.shared().isPresent()) {
       return unpackShared(entry, part);
@@ -280,7 +282,8 @@ final class FetchExecutor {
 
         throw replica.error(
             ErrorCode.PART_IS_TEMPORARILY_LOCKED,
-            "part %s comes with %s, which another entry is busy with",
+            "part %s is available only within %s, on which another queue entry is working;"
+                + " the fetch is retried",
             part,
             found);
       }

@@ -61,7 +61,7 @@ final class LostParts {
     }
     for (int attempt = 1; !judged(entry, part); attempt++) {
       if (attempt == Znodes.MOST_ATTEMPTS) {
-        throw waiting(part, "the table kept changing while it was looked for");
+        throw waiting(part, "the table kept changing during the search for the part");
       }
     }
   }
@@ -121,7 +121,8 @@ final class LostParts {
             part,
             "replica "
                 + peer.name()
-                + " is offline or lagging, and may have it; start it, or SYSTEM DROP REPLICA");
+                + " is offline or lagging, and may have it; start it, or if it is gone for good,"
+                + " run SYSTEM DROP REPLICA");
       }
       if (peer.active() && willMake(peer, part, pieces.isPresent())) {
         throw waiting(part, "replica " + peer.name() + " has not produced it yet");
@@ -179,7 +180,10 @@ final class LostParts {
             (peer, parts) -> {
               if (parts.stream().anyMatch(there -> there.covers(part))) {
                 throw waiting(
-                    part, "replica " + peer.name() + " has it; start it, or SYSTEM DROP REPLICA");
+                    part,
+                    "replica "
+                        + peer.name()
+                        + " has it, but is not active; start it, or if it is gone for good, run SYSTEM DROP REPLICA");
               }
               ops.add(Op.checkAbsent(peer.paths().part(part)));
             });

@@ -172,7 +172,8 @@ final class MergeExecutor {
           result,
           replica.shared().isPresent()
               ? "is being dropped"
-              : "has other bytes on a replica that is not active; start it, or SYSTEM DROP REPLICA");
+              : "has other bytes on a replica that is not active; start it, or if it is gone for"
+                  + " good, run SYSTEM DROP REPLICA");
     }
     return false;
   }

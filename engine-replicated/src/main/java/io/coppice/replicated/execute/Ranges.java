@@ -126,7 +126,7 @@ final class Ranges {
               if (parts.stream().anyMatch(there -> missing.stream().anyMatch(there::covers))) {
                 throw replica.error(
                     ErrorCode.NO_REPLICA_HAS_PART,
-                    "parts %s are on replica %s, which is not active",
+                    "parts %s are on replica %s, which is not active; start that replica",
                     missing,
                     peer.name());
               }

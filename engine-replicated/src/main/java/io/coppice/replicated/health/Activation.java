@@ -83,7 +83,8 @@ public final class Activation {
                 () ->
                     replica.error(
                         ErrorCode.NO_SUCH_REPLICA,
-                        "its znodes are not there; check ZooKeeper's address, or SYSTEM RESTORE REPLICA"));
+                        "the replica's znodes are missing from ZooKeeper; check ZooKeeper's address, or"
+                            + " run SYSTEM RESTORE REPLICA if they are lost"));
     boolean stale = Znodes.text(there.next()).equals(identity(replica));
     Znodes.each(session, layout.stream().filter(op -> there.next().isEmpty()).toList());
     List<Op> ops = new ArrayList<>();
@@ -121,7 +122,7 @@ public final class Activation {
     if (result instanceof Refused refused && refused.reason() == Reason.NODE_EXISTS) {
       throw replica.error(
           ErrorCode.REPLICA_IS_ALREADY_ACTIVE,
-          "another process is active under this name; each replica needs its own");
+          "another process is active under this replica name; give each replica its own name");
     }
     Znodes.committed(ops, result);
     return host.version() + 1;

@@ -171,7 +171,7 @@ public record LastCopies(List<PartName> parts, List<Peer> others) {
   public static EngineException refusal(String problem) {
     return EngineException.of(
         ErrorCode.TABLE_WAS_NOT_DROPPED,
-        "%s. Nothing was changed; %s = 1 gives the rows up",
+        "%s. Nothing was changed. With %s = 1 the statement goes on, and those rows are lost",
         problem,
         ChangeKeys.COPPICE_ALLOW_ROW_LOSS);
   }

@@ -270,7 +270,8 @@ public final class Membership {
       LastCopies copies = LastCopies.of(session, paths, name);
       if (!copies.isEmpty()) {
         throw LastCopies.refusal(
-            "can't drop replica %s: it has %s. Start it until they have fetched"
+            ("can't drop replica %s: it has %s. Start it, and wait until the other replicas"
+                    + " have fetched them")
                 .formatted(replica.root(), copies.text()));
       }
       return requireSuccessor(session, paths, name);
@@ -279,7 +280,8 @@ public final class Membership {
     Optional<Peer> other = peers.stream().filter(peer -> !peer.name().equals(name)).findFirst();
     if (other.isEmpty() && !peers.isEmpty()) {
       throw LastCopies.refusal(
-          "can't drop replica %s: it is the last of a shared table, whose rows are in the bucket. First create the table with another replica name"
+          ("can't drop replica %s: it is the last replica of a shared table, whose rows are"
+                  + " in the bucket. First create the table with another replica name")
               .formatted(replica.root()));
     }
     return other.map(peer -> Op.check(peer.paths().host(), Op.ANY)).stream().toList();
@@ -318,7 +320,8 @@ public final class Membership {
   private static EngineException active(TablePaths.OfReplica replica) {
     return EngineException.of(
         ErrorCode.TABLE_WAS_NOT_DROPPED,
-        "can't drop replica %s: it is active; stop it, or DROP TABLE there",
+        "can't drop replica %s: it is active; run DROP TABLE on its server, or stop that"
+            + " server first",
         replica.root());
   }
 

@@ -319,7 +319,9 @@ public final class Recovery {
         && tenure.multi(List.of(Op.delete(flag))) instanceof Refused) {
       throw replica.error(
           ErrorCode.TOO_MANY_UNEXPECTED_DATA_PARTS,
-          "%d of %d rows are in parts that ZooKeeper does not list, such as %s. Is this the right path and replica? To have them detached, raise replicated_max_ratio_of_wrong_parts or create the znode %s",
+          "%d of %d rows are in parts that ZooKeeper does not list, such as %s. Check that"
+              + " the table has the right ZooKeeper path and replica name. To detach those parts"
+              + " and go on, raise replicated_max_ratio_of_wrong_parts or create the znode %s",
           strange,
           all,
           unexpected.get(0),
@@ -463,7 +465,8 @@ public final class Recovery {
                 () ->
                     replica.error(
                         ErrorCode.ALL_REPLICAS_LOST,
-                        "there is no replica to clone: all are lost; set the znode is_lost of the best one to 0"));
+                        "this replica must copy the table from another, but all replicas are marked as"
+                            + " lost; in ZooKeeper, set is_lost to 0 for the replica with the most complete data"));
     String queue = model.paths().queue();
     NavigableMap<String, Znode> entries = new TreeMap<>();
     List<PartName> had = List.of();

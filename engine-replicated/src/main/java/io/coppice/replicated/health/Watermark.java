@@ -242,10 +242,15 @@ public final class Watermark {
   }
 
   private EngineException older(Coordinator session) {
-    OlderList.note(replica, session, "replica " + replica.name() + " has seen a later state");
+    OlderList.note(
+        replica,
+        session,
+        "replica " + replica.name() + " has seen a later state than ZooKeeper now has");
     return replica.error(
         ErrorCode.UNEXPECTED_ZOOKEEPER_ERROR,
-        "ZooKeeper is older than this replica has seen it, as after a restore from a copy. The replica keeps its rows. Run SYSTEM RESTORE REPLICA %s on each replica, first on the one with the most rows",
+        "ZooKeeper has an older state than this replica has already seen, as after"
+            + " ZooKeeper was restored from a copy. The replica keeps its rows. Run SYSTEM"
+            + " RESTORE REPLICA %s on each replica, first on the one with the most rows",
         replica.local().create().name().text());
   }
 

@@ -333,7 +333,8 @@ final class CommitAttempt implements AutoCloseable {
         && !one.part.sources().isEmpty()) {
       throw replica.error(
           ErrorCode.NO_SUCH_DATA_PART,
-          "detached part %s was attached or dropped on another replica meanwhile",
+          "detached part %s was attached or dropped on another replica meanwhile; check"
+              + " the table's rows before you repeat the statement",
           one.part.sources().get(0).part());
     } else if (tenure.conversions().isCheck(op)) {
       heldBack = true;

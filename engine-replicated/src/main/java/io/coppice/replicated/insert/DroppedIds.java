@@ -251,7 +251,7 @@ public final class DroppedIds {
     if (!note.get().text().startsWith(HEAD)) {
       throw EngineException.of(
           ErrorCode.UNKNOWN_FORMAT_VERSION,
-          "%s is of a later release; start a replica of that release",
+          "%s was written by a later release; start a replica of that release, or upgrade this one",
           table.of(NODE));
     }
     return note.get()

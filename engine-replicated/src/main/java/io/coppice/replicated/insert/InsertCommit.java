@@ -56,7 +56,8 @@ import java.util.stream.IntStream;
 public final class InsertCommit {
   /** What to do about an insert in doubt. A restore loses the deduplication ids. */
   public static final String RETRY_ADVICE =
-      "retry the insert, a duplicate is deduplicated unless SYSTEM RESTORE REPLICA has run since";
+      "retry the same insert: it is deduplicated if the first attempt was stored,"
+          + " unless SYSTEM RESTORE REPLICA has run since";
 
   final Tenures tenures;
   private final Replica replica;
@@ -355,7 +356,10 @@ public final class InsertCommit {
       EngineException refusal =
           replica.error(
               ErrorCode.DUPLICATE_DATA_PART,
-              "the retry could lose or double rows: the table has some parts of an earlier attempt, and has lost a part since, or dropped one; look for the missing rows and insert only those, or store all rows again with deduplicate_insert = 'disable'");
+              "the retry could lose or double rows: the table has some parts of an earlier"
+                  + " attempt, but has since lost or dropped a part. Look for the missing rows and"
+                  + " insert only those. With deduplicate_insert = 'disable' all rows are stored"
+                  + " again, which doubles some");
       throw all.stream().allMatch(PartCommit::open) ? new Unfit(refusal) : refusal;
     }
   }

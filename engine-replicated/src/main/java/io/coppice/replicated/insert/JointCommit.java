@@ -168,7 +168,7 @@ public final class JointCommit {
       tables.get(i).conclude(tenures.get(i), attempts.get(i));
     }
     if (parts().anyMatch(part -> !part.known.isEmpty())) {
-      throw conflict("another insert has brought the same rows meanwhile", null);
+      throw conflict("another insert has stored the same rows meanwhile", null);
     }
     return null;
   }

@@ -166,7 +166,8 @@ public record LogEntry(
     if (leastPin > pinnedVersion) {
       throw EngineException.of(
           ErrorCode.SUPPORT_IS_DISABLED,
-          "this %s needs replicated_format_version %d, and the table has %d; raise it once every replica reads the newer form",
+          "this %s entry of the replication log needs replicated_format_version %d, and"
+              + " the table has %d; raise that table setting once every replica supports the newer format",
           action.type(),
           leastPin,
           pinnedVersion);

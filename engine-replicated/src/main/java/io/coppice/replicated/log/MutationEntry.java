@@ -106,7 +106,8 @@ public record MutationEntry(
   private static EngineException tooNew(String commands) {
     return EngineException.of(
         ErrorCode.SUPPORT_IS_DISABLED,
-        "the mutation %s needs replicated_format_version 5, and the table has 4; raise it once every replica reads the newer form",
+        "the mutation %s needs replicated_format_version 5, and the table has 4; raise"
+            + " that table setting once every replica supports the newer format",
         commands);
   }
 

@@ -280,7 +280,10 @@ public final class Alters {
       return true;
     }
     if (mutation == null) {
-      throw replica.error(ErrorCode.UNFINISHED, "mutation %s was killed", name);
+      throw replica.error(
+          ErrorCode.UNFINISHED,
+          "mutation %s was killed by KILL MUTATION; parts that it had already changed stay changed",
+          name);
     }
     Optional<QueueInfo> failed =
         failure(tenure, mutation)
@@ -449,7 +452,9 @@ public final class Alters {
     if (!gaps.isEmpty()) {
       throw replica.error(
           ErrorCode.SUPPORT_IS_DISABLED,
-          "can't make this change while a replica uses the formats of 18.16, which lacks %s; raise replicated_format_version on all replicas once no 18.16 is among them",
+          "can't make this change while a replica uses the formats of ClickHouse 18.16,"
+              + " which lacks %s; raise replicated_format_version on all replicas once none of"
+              + " them runs 18.16",
           String.join(", and ", gaps));
     }
   }
@@ -459,7 +464,8 @@ public final class Alters {
     if (commands.stream().anyMatch(Alter.RenameColumn.class::isInstance)) {
       throw replica.error(
           ErrorCode.SUPPORT_IS_DISABLED,
-          "can't rename a column while a replica uses the formats of 18.16; raise replicated_format_version on all");
+          "can't rename a column while a replica uses the formats of ClickHouse 18.16;"
+              + " raise replicated_format_version on all replicas once none of them runs 18.16");
     }
     return commands.stream().filter(command -> !SchemaHistory.keeps(command)).toList();
   }

@@ -278,12 +278,16 @@ public final class Partitions {
                   ReplicaMergePredicate.read(tenure, List.of(part.partition()));
               if (predicate.parts().stream().noneMatch(there -> there.name().equals(part))) {
                 throw replica.error(
-                    ErrorCode.NO_SUCH_DATA_PART, "there is no active part %s", part);
+                    ErrorCode.NO_SUCH_DATA_PART,
+                    "there is no active part %s; system.parts lists the active parts",
+                    part);
               }
               Optional<String> against = predicate.against(part);
               if (against.isPresent()) {
                 throw replica.error(
-                    ErrorCode.PART_IS_TEMPORARILY_LOCKED, "can't drop it now: %s", against.get());
+                    ErrorCode.PART_IS_TEMPORARILY_LOCKED,
+                    "can't drop the part now: %s",
+                    against.get());
               }
               Optional<List<Op>> suspended =
                   detach ? DedupIds.suspending(tenure, List.of(part)) : Optional.empty();
@@ -319,7 +323,8 @@ public final class Partitions {
         replica.progress(), Awaited.DEFAULT.limit(), tenure -> tenure.log().isThrough(awaited))) {
       throw replica.error(
           ErrorCode.TIMEOUT_EXCEEDED,
-          "nothing was attached: this replica has yet to run a DETACH of the partition; see system.replication_queue");
+          "nothing was attached: this replica has yet to run a DETACH of the partition;"
+              + " run SYSTEM SYNC REPLICA, and repeat the statement");
     }
   }
 
@@ -339,7 +344,9 @@ public final class Partitions {
         replica.progress(), Awaited.DEFAULT.limit(), tenure -> tenure.log().isThrough(awaited))) {
       throw replica.error(
           ErrorCode.TIMEOUT_EXCEEDED,
-          "nothing was attached: another replica has attached parts, which may be the same, and they are still in system.replication_queue");
+          "nothing was attached: another replica has attached parts, which may hold the"
+              + " same rows, and this replica has not fetched them yet; run SYSTEM SYNC REPLICA,"
+              + " and check the rows before you attach again");
     }
   }
 
@@ -365,7 +372,8 @@ public final class Partitions {
     if (!tenures.await(replica.progress(), limit, tenure -> tenure.log().isThrough(awaited))) {
       throw replica.error(
           ErrorCode.TIMEOUT_EXCEEDED,
-          "nothing was copied: this replica of the source is still behind after %d s; see system.replication_queue. %s = 1 copies the rows that it has",
+          "nothing was copied: this replica of the source is still behind after %d s; see"
+              + " system.replication_queue. With %s = 1 only the rows that this replica has are copied",
           limit.toSeconds(),
           ChangeKeys.COPPICE_ALLOW_ROW_LOSS);
     }
@@ -510,7 +518,8 @@ public final class Partitions {
     if (!whole) {
       throw replica.error(
           ErrorCode.TIMEOUT_EXCEEDED,
-          "partition %s has not all its parts here, or not mutated, after %s; nothing was moved, see system.replication_queue",
+          "nothing was moved: this replica has not fetched or mutated all parts of"
+              + " partition %s after %s; see system.replication_queue, and try again",
           range.partition(),
           limit);
     }
@@ -670,12 +679,12 @@ public final class Partitions {
           Coordinator session = tenure.session();
           session.sync();
           if (session.get(paths.blockNumbers(partition)).isEmpty()) {
-            throw unforgettable(partition, "it is not known");
+            throw unforgettable(partition, "ZooKeeper does not know this partition");
           }
           try (BlockLocks locks = new BlockLocks(tenure)) {
             BlockLocks.Lock lock = locks.take(partition);
             if (session.children(paths.blockNumbers(partition)).size() > 1) {
-              throw unforgettable(partition, "a block number is in use");
+              throw unforgettable(partition, "an insert or mutation is running in it");
             }
             List<Op> ops = new ArrayList<>();
             ops.add(
@@ -701,7 +710,8 @@ public final class Partitions {
             if (!forced && MovedParts.haveIds(tenure, partition)) {
               throw unforgettable(
                   partition,
-                  "a retry would double the rows that have moved to another shard. Wait until they leave the deduplication window, or set %s = 1"
+                  ("a retry would double the rows that have moved to another shard. Wait until they"
+                          + " leave the deduplication window, or set %s = 1 to accept that risk")
                       .formatted(ChangeKeys.COPPICE_ALLOW_ROW_LOSS));
             }
             // Only now is it known that the ids guard no rows.
@@ -735,14 +745,15 @@ public final class Partitions {
         || (peer.logPointer() < logEnd && mayAwait(session, peer, partition, logEnd))
         || mutations.stream().anyMatch(name -> name.compareTo(peer.mutationPointer()) > 0)) {
       throw unforgettable(
-          partition, "replica " + peer.name() + " is behind; SYSTEM SYNC REPLICA there");
+          partition, "replica " + peer.name() + " is behind; run SYSTEM SYNC REPLICA there");
     }
     List<PartName> parts = new ArrayList<>();
     peer.queue(session).forEach(entry -> parts.addAll(entry.touches()));
     parts.addAll(Replica.partNames(session.children(peer.paths().parts())));
     if (parts.stream().anyMatch(part -> part.partition().equals(partition))) {
       throw unforgettable(
-          partition, "replica " + peer.name() + " has or awaits parts of it; DROP PARTITION first");
+          partition,
+          "replica " + peer.name() + " has or awaits parts of it; run DROP PARTITION first");
     }
   }
 

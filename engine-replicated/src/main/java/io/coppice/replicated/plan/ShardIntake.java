@@ -131,7 +131,7 @@ public final class ShardIntake {
       requireSameStatement(offer);
       List<BlockLocks.Lock> numbers = locks.takeInARow(wishes);
       if (numbers.isEmpty()) {
-        throw new MoveConflict("the partition's counter has changed");
+        throw new MoveConflict("an insert or mutation has begun in the partition");
       }
       requireSameStatement(offer);
       List<NewPart> parts = fetch(path, offer, directories);
@@ -180,7 +180,7 @@ public final class ShardIntake {
         () -> {
           tenure.requireGoing();
           if (withdrawn.get()) {
-            throw replica.error(ErrorCode.ABORTED, "the offer is withdrawn");
+            throw replica.error(ErrorCode.ABORTED, "the source shard has cancelled the move");
           }
         };
     TablePaths.OfReplica endpoint = new TablePaths.OfReplica(offer.endpoint());
@@ -219,7 +219,7 @@ public final class ShardIntake {
                       .equals(later(replica.paths(), partition, ownNumber, unchanged));
                 });
     if (!same) {
-      throw new MoveConflict("one of the shards has got a mutation that the other has not");
+      throw new MoveConflict("a mutation has reached only one of the two shards");
     }
     return unchanged;
   }

@@ -150,7 +150,8 @@ public final class ShardMove {
       if (attempt >= MIN_ATTEMPTS && since(firstConflictNanos).compareTo(awaited.limit()) > 0) {
         throw replica.error(
             ErrorCode.TIMEOUT_EXCEEDED,
-            "partition %s was not moved in %d attempts, the last because %s",
+            "partition %s was not moved in %d attempts, the last because %s; try again when"
+                + " the tables are quiet",
             partition,
             attempt,
             conflict.getMessage());
@@ -187,7 +188,8 @@ public final class ShardMove {
         || Stream.concat(targets.stream(), tenure.peers().stream()).anyMatch(Peer::classic)) {
       throw replica.error(
           ErrorCode.NOT_IMPLEMENTED,
-          "can't move a partition between shards with shared storage or with the formats of 18.16");
+          "can't move a partition between shards that use shared storage or the formats of"
+              + " ClickHouse 18.16; copy the rows with INSERT SELECT instead");
     }
     SchemaFollower.Versioned own = followers.apply(tenure).follow();
     Znode metadata = nodes.get(0).orElseThrow();
@@ -378,7 +380,8 @@ public final class ShardMove {
               () ->
                   replica.error(
                       ErrorCode.NO_ACTIVE_REPLICAS,
-                      "no replica of %s has taken partition %s; one must be of this release or later, and not have its fetches stopped",
+                      "no replica of %s has taken partition %s; at least one must run this release or"
+                          + " a later one, and its fetches must not be stopped",
                       to.root(),
                       partition));
     }

@@ -61,7 +61,9 @@ public final class PositionList {
   private static EngineException damaged(String where) {
     return EngineException.of(
         ErrorCode.CORRUPTED_DATA,
-        "%s is not a list of producers in format version 1; without it, producers begin anew and can double rows",
+        "%s is damaged, or a newer release wrote it: expected a list of producers in"
+            + " format version 1. Use that release, or restore the file. If you delete it,"
+            + " producers begin anew and can double rows",
         where);
   }
 

@@ -234,7 +234,8 @@ public final class ProducerZnodes {
     if (position.isEmpty()) {
       throw replica.error(
           ErrorCode.UNKNOWN_FORMAT_VERSION,
-          "%s is not a producer's mark in format version 1; upgrade this replica",
+          "%s is damaged, or a newer release wrote it: expected a producer's position in"
+              + " format version 1; upgrade this replica",
           path(key));
     }
     return new Seen(

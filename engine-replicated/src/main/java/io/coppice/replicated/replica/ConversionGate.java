@@ -70,7 +70,8 @@ public final class ConversionGate {
           .replica()
           .error(
               ErrorCode.TIMEOUT_EXCEEDED,
-              "a MODIFY COLUMN has held new parts back for %d s; try again",
+              "the insert has waited %d s for a MODIFY COLUMN, which is checking the stored"
+                  + " values; try again",
               TIMEOUT.toSeconds());
     }
     return unchanged();

@@ -9,7 +9,8 @@ import java.util.concurrent.ConcurrentHashMap;
 final class Counters {
   private static final long HALF = 1L << 30;
   private static final String REMEDY =
-      "stop the replicas, delete the table's znodes and run SYSTEM RESTORE REPLICA, which counts from 0 again";
+      "stop the replicas, delete the table's znodes and run SYSTEM RESTORE REPLICA,"
+          + " which restarts the counter at 0";
 
   private final Replica replica;
   private final Set<String> warned = ConcurrentHashMap.newKeySet();

@@ -163,7 +163,8 @@ public final class DetachedNotes {
     if (lines.indexOf(HEAD) != 0 || rows.stream().anyMatch(fields -> fields.length < 4)) {
       throw EngineException.of(
           ErrorCode.UNKNOWN_FORMAT_VERSION,
-          "%s is damaged or of a later release; if you delete it, attach its partition on one replica only",
+          "%s is damaged, or a newer release wrote it. Use that release, or delete the"
+              + " file; then attach its partition on one replica only, so that rows do not double",
           disk.describe(file));
     }
     rows.forEach(fields -> notes.put(fields[0] + "\t" + fields[1], new Note(fields[2], fields[3])));

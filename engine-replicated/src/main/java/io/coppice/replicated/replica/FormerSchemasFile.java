@@ -65,7 +65,8 @@ public final class FormerSchemasFile {
         || lines.stream().anyMatch(fields -> fields.length != 4)) {
       throw EngineException.of(
           ErrorCode.UNKNOWN_FORMAT_VERSION,
-          "%s is damaged or not of version 1",
+          "%s is damaged, or a newer release wrote it. Use that release, or create this"
+              + " replica again from another replica",
           directory.describe(NAME));
     }
     return lines.stream()

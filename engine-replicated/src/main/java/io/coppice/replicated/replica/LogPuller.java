@@ -303,7 +303,9 @@ public final class LogPuller {
   public void requirePulling() {
     if (started && replica.stopped().contains(Activity.PULLING_REPLICATION_LOG)) {
       throw replica.error(
-          ErrorCode.ABORTED, "the log is not pulled; SYSTEM START PULLING REPLICATION LOG");
+          ErrorCode.ABORTED,
+          "this replica does not read the replication log, because that was stopped; run"
+              + " SYSTEM START PULLING REPLICATION LOG");
     }
   }
 
@@ -369,7 +371,7 @@ public final class LogPuller {
           });
     }
     if (read.size() < names.size()) {
-      tenure.end("the log was trimmed beyond its pointer");
+      tenure.end("the replication log was trimmed beyond this replica's position");
       tenure.requireGoing();
     }
     learnTransactions(UnrecordedTransactions.in(read));

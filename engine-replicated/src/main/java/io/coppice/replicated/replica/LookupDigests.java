@@ -114,7 +114,8 @@ public final class LookupDigests {
     if (!text.isEmpty() && !text.startsWith(HEAD)) {
       throw EngineException.of(
           ErrorCode.UNKNOWN_FORMAT_VERSION,
-          "the table's %s or %s is damaged or not of version 1",
+          "the table's %s or %s is damaged, or a newer release wrote it; if a newer"
+              + " release has run here, use that release",
           FILE,
           NODE);
     }

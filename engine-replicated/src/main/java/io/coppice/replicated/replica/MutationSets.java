@@ -65,7 +65,8 @@ public final class MutationSets {
             .replica()
             .error(
                 ErrorCode.SET_SIZE_LIMIT_EXCEEDED,
-                "the results of subqueries take more than 512 KiB, which replica %s cannot read; upgrade it, or change fewer rows at a time",
+                "the results of the mutation's subqueries take more than 512 KiB, which replica"
+                    + " %s cannot read; upgrade it, or change fewer rows at a time",
                 peer.name());
       }
     }

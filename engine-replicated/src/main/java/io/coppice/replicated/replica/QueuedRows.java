@@ -91,7 +91,9 @@ public final class QueuedRows {
       if (!tenures.await(replica.news(), limit, tenure -> hasAnswered(tenure, peer))) {
         throw replica.error(
             ErrorCode.TIMEOUT_EXCEEDED,
-            "nothing was changed: replica %s has not written its asynchronous inserts after %d s. %s = 1 ignores them",
+            "nothing was changed: replica %s has not written its asynchronous inserts after"
+                + " %d s. Try again, or set %s = 1 to ignore those inserts, whose rows may then"
+                + " arrive after this statement",
             peer.name(),
             limit.toSeconds(),
             ChangeKeys.COPPICE_ALLOW_ROW_LOSS);

@@ -59,7 +59,8 @@ public record Replacement(PartName range, List<PartName> oldParts, List<PartName
       if (lines.size() != 3 || !lines.get(0).equals(HEAD)) {
         throw EngineException.of(
             ErrorCode.UNKNOWN_FORMAT_VERSION,
-            "%s is damaged or not of version 1; delete it, and run SYSTEM SYNC REPLICA before you read the table",
+            "%s is damaged, or a newer release wrote it. Use that release, or delete the"
+                + " file and run SYSTEM SYNC REPLICA before you read the table",
             directory.describe(file));
       }
       found.add(

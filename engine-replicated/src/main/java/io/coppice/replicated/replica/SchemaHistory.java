@@ -73,7 +73,9 @@ public record SchemaHistory(int version, NavigableMap<Integer, List<Command>> ch
     } catch (EngineException | NumberFormatException | IndexOutOfBoundsException e) {
       throw new EngineException(
           ErrorCode.CORRUPTED_DATA,
-          directory.describe(FILE) + " is damaged; take that of another replica: " + e.getMessage(),
+          directory.describe(FILE)
+              + " is damaged; copy that file from another replica: "
+              + e.getMessage(),
           e);
     }
   }

@@ -323,7 +323,11 @@ public final class SharedParts {
         part.syncDirectory(DiskPath.parent(copy));
         tenure.replica().hit(Probe.SHARED_OBJECT_COPIED);
         if (!offer.take(part.file(file.getKey()).keys())) {
-          throw tenure.replica().error(ErrorCode.ABORTED, "its writer was closed");
+          throw tenure
+              .replica()
+              .error(
+                  ErrorCode.ABORTED,
+                  "the shared table was closed or lost its ZooKeeper session while the part was written");
         }
       }
     }

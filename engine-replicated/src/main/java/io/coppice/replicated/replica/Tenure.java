@@ -238,7 +238,8 @@ public final class Tenure {
   /** Throws {@link SessionLostException} if it is over. */
   public void requireGoing() {
     if (ended()) {
-      throw new SessionLostException(replica + ": " + end.orElse("the session has ended"));
+      throw new SessionLostException(
+          replica + ": " + end.orElse("the ZooKeeper session has ended"));
     }
   }
 
@@ -287,7 +288,7 @@ public final class Tenure {
     if (result instanceof Refused refused && refused.index() >= ops.size()) {
       result =
           new MultiResult.Unknown(
-              "somebody else has changed " + fenced.get(refused.index()).path());
+              "another replica or client has changed " + fenced.get(refused.index()).path());
     }
     for (Tenure tenure : tenures) {
       if (result instanceof MultiResult.Unknown unknown) {
@@ -343,7 +344,8 @@ public final class Tenure {
     String why =
         result instanceof MultiResult.Unknown unknown
             ? unknown.why()
-            : "somebody else has changed " + preamble.get(((Refused) result).index()).path();
+            : "another replica or client has changed "
+                + preamble.get(((Refused) result).index()).path();
     end(why);
     return new MultiResult.Unknown(why);
   }

@@ -162,7 +162,8 @@ public final class TransactionGuards {
           .replica()
           .error(
               ErrorCode.TABLE_IS_READ_ONLY,
-              "the table can't take part in a transaction until replica %s has restored it. If that is gone, run SYSTEM RESTORE REPLICA here with %s = 1",
+              "the table can't take part in a transaction until replica %s has restored it. If"
+                  + " that replica is gone for good, run SYSTEM RESTORE REPLICA here with %s = 1",
               reserved.get().replica(),
               ChangeKeys.COPPICE_ALLOW_ROW_LOSS);
     }
@@ -227,7 +228,8 @@ public final class TransactionGuards {
     for (Peer peer : peers) {
       if (peer.classic() || peer.mark().filter(ReplicaMark::transactions).isEmpty()) {
         throw refusal(
-            "replica %s is ClickHouse or an earlier release, and would show a part of it; upgrade or drop that replica"
+            ("replica %s runs ClickHouse or an earlier release, and would show incomplete"
+                    + " transactions; upgrade or drop that replica")
                 .formatted(peer.name()));
       }
       if (!peer.name().equals(replica.name())) {

@@ -95,7 +95,8 @@ public final class UnfinishedMutations {
     if (!text.startsWith(HEAD + END) || !text.endsWith(END)) {
       throw EngineException.of(
           ErrorCode.UNKNOWN_FORMAT_VERSION,
-          "%s is damaged or not of version 1",
+          "%s is damaged, or a newer release wrote it. Use that release, or create this"
+              + " replica again from another replica",
           directory.describe(FILE));
     }
     return Stream.of(text.split(END)).skip(1).map(MutationEntry::parse).toList();
@@ -179,7 +180,9 @@ public final class UnfinishedMutations {
         if (replica.local().overtakes(former, command, earlier)) {
           throw replica.error(
               ErrorCode.NO_REPLICA_HAS_PART,
-              "%s has overtaken a mutation that uses the column, so its result must come from a replica that has finished it, such as %s. If none is left, see docs/sql/mutations.md",
+              "%s has changed a column that an unfinished mutation uses, so this replica must"
+                  + " fetch the mutated parts from a replica that has finished the mutation, such as"
+                  + " %s. If none is left, see docs/sql/mutations.md",
               command.text(),
               pending.get(i).sourceReplica());
         }
@@ -206,7 +209,8 @@ public final class UnfinishedMutations {
                   () ->
                       replica.error(
                           ErrorCode.NOT_IMPLEMENTED,
-                          "%s is not supported here; a ClickHouse replica has to do it",
+                          "%s is not supported by Coppice; keep a ClickHouse replica running, from which"
+                              + " this replica fetches the result, or use KILL MUTATION",
                           StoredSets.commands(mutation.commands())))
               .stream()
               .filter(command -> mutation.alterVersion() < 0 || !SchemaHistory.keeps(command))

@@ -155,7 +155,9 @@ public final class MissedAlters {
                       later instanceof Alter.RenameColumn rename && isOf(rename.from(), name))) {
         throw replica.error(
             ErrorCode.INCOMPATIBLE_COLUMNS,
-            "can't attach detached/%s, and nothing was attached: it has missed %s before this replica was restored. Attach it on another replica, or take its columns as they are with %s = 1",
+            "can't attach detached/%s, and nothing was attached: it has missed %s before"
+                + " this replica was restored. Attach it on another replica, or set %s = 1 to take"
+                + " its columns as they are, which can lose or mix up values",
             detached,
             command.text(),
             ChangeKeys.COPPICE_ALLOW_VALUE_LOSS);

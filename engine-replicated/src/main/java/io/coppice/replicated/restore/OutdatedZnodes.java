@@ -48,7 +48,11 @@ final class OutdatedZnodes {
     if (!others.isEmpty() && hasNewRows(replica, session, changedMillis)) {
       throw replica.error(
           ErrorCode.UNEXPECTED_ZOOKEEPER_ERROR,
-          "can't restore: the other replicas have taken rows since ZooKeeper was set back, so each side has rows that the other lacks. To go on with theirs, run SYSTEM DROP REPLICA '%s' there. To go on with this replica's, stop and drop the others here. Then restore each replica; the parts that the table lacks move to detached/",
+          "can't restore: the other replicas have taken rows since ZooKeeper went back to"
+              + " an older state, so each side has rows that the other lacks. To go on with"
+              + " theirs, run SYSTEM DROP REPLICA '%s' there. To go on with this replica's, stop"
+              + " and drop the others here. Then restore each replica; the parts that the table"
+              + " lacks move to detached/",
           replica.name());
     }
     for (Peer peer : others) {

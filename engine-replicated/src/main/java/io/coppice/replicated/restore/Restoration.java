@@ -159,11 +159,12 @@ public final class Restoration {
   private EngineException nothingToRestore(Coordinator session) {
     return replica.error(
         ErrorCode.BAD_ARGUMENTS,
-        "nothing to restore: its znodes exist%s",
+        "nothing to restore: the replica's znodes exist in ZooKeeper%s",
         RestoreReservation.of(session, replica)
             .map(
                 one ->
-                    ". The table waits for replica %s to restore it. If that is gone, set %s = 1"
+                    (". The table waits for replica %s to restore it. If that replica is gone for"
+                            + " good, set %s = 1")
                         .formatted(one.replica(), ChangeKeys.COPPICE_ALLOW_ROW_LOSS))
             .orElse(""));
   }
@@ -307,7 +308,8 @@ public final class Restoration {
       }
       throw replica.error(
           ErrorCode.PART_IS_TEMPORARILY_LOCKED,
-          "the restore waits for replica %s, which is adding its parts to the table; start it, or SYSTEM DROP REPLICA",
+          "the restore waits for replica %s, which is adding its parts to the table; start"
+              + " it, or if it is gone for good, run SYSTEM DROP REPLICA",
           holder.get());
     }
     // A claim that is still open is of a replica that was dropped.

@@ -48,7 +48,8 @@ public enum RestorePhase {
             () ->
                 EngineException.of(
                     ErrorCode.UNKNOWN_FORMAT_VERSION,
-                    "%s is damaged or was written by a later release",
+                    "%s is damaged or was written by a later release; finish SYSTEM RESTORE REPLICA"
+                        + " with the release that began it",
                     directory.describe(FILE)));
   }
 

@@ -230,7 +230,9 @@ final class RestoredPartners {
     RestoredPartners partners = new RestoredPartners(replica, session);
     if (RestoreReservation.heldBy(session, replica).isPresent()) {
       throw partners.refusal(
-          "the table has other rows now, but those that were written together with it have this replica's. Drop the table's other replicas first");
+          "the table now has other rows than this replica, but the tables that"
+              + " transactions wrote together with it have this replica's rows. Drop the table's"
+              + " other replicas first");
     }
     if (session.get(RestoreClaim.member(replica)).isEmpty()) {
       replica.transactions().ifPresent(member -> partners.requireKnownTo(claim, member));
@@ -264,7 +266,8 @@ final class RestoredPartners {
   private EngineException refusal(String why) {
     return replica.error(
         ErrorCode.CANNOT_RESTORE_TABLE,
-        "can't restore the table from this replica: %s, or set %s = 1",
+        "can't restore the table from this replica: %s, or set %s = 1 to accept"
+            + " incomplete transactions",
         why,
         ChangeKeys.COPPICE_ALLOW_ROW_LOSS);
   }

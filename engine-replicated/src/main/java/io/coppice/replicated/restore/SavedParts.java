@@ -109,8 +109,9 @@ final class SavedParts {
     if (refusing) {
       throw replica.error(
           ErrorCode.CANNOT_RESTORE_TABLE,
-          "part %s is damaged: %s. Restore another replica first, or stop the server and move the part"
-              + " to detached/, which brings back the parts that it replaced. %s = 1 detaches those instead",
+          "part %s is damaged: %s. Restore another replica first, or stop the server and"
+              + " move the part to detached/, which brings back the parts that it replaced. With"
+              + " %s = 1 the restore goes on, and detaches those parts instead",
           name,
           damage.get(),
           ChangeKeys.COPPICE_ALLOW_ROW_LOSS);
@@ -163,7 +164,8 @@ final class SavedParts {
       if (!forced) {
         throw replica.error(
             ErrorCode.CANNOT_RESTORE_TABLE,
-            "the unfinished mutations of part %s fail: %s. %s = 1 restores it without them",
+            "the unfinished mutations of part %s fail: %s. With %s = 1 the part is restored"
+                + " as it was before those mutations",
             part,
             e.getMessage(),
             ChangeKeys.COPPICE_ALLOW_ROW_LOSS);

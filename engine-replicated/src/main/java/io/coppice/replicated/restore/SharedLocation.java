@@ -68,7 +68,8 @@ public record SharedLocation(SharedState state, NavigableMap<PartName, String> m
                 () ->
                     EngineException.of(
                         ErrorCode.UNKNOWN_TABLE,
-                        "%s/%s has no copy of a part list: there is no table, or only earlier releases have written it",
+                        "%s/%s has no copy of a shared table's part list: either no table is there, or"
+                            + " only earlier releases have written to it; check the location",
                         store.address(),
                         keys.location()));
     SharedState state =
@@ -76,7 +77,8 @@ public record SharedLocation(SharedState state, NavigableMap<PartName, String> m
     if (!state.keys().equals(keys)) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "the objects in %s have been moved, and name each other by their keys in %s; move them back",
+          "the shared table's objects were moved to %s, but they refer to each other by"
+              + " their keys in %s; move them back",
           keys.location(),
           state.keys().location());
     }
@@ -99,7 +101,9 @@ public record SharedLocation(SharedState state, NavigableMap<PartName, String> m
       if (!former.isEmpty() && parts == Parts.ALL) {
         throw EngineException.of(
             ErrorCode.NOT_IMPLEMENTED,
-            "part %s is newer than the copy of the part list, and was to replace %s; the bucket does not tell whether that statement succeeded. The third argument 'replaced' takes the new rows, and 'unreplaced' the old ones",
+            "part %s is newer than the copy of the part list, and was to replace %s; the"
+                + " bucket does not tell whether that statement succeeded. Give 'replaced' as the"
+                + " function's third argument to read the new rows, or 'unreplaced' to read the old ones",
             note.part(),
             former.get(0));
       }
@@ -183,7 +187,9 @@ public record SharedLocation(SharedState state, NavigableMap<PartName, String> m
   private static EngineException unusable(String key, String why) {
     return EngineException.of(
         ErrorCode.NOT_IMPLEMENTED,
-        "the part with the manifest %s is newer than the copy of the part list, and can't be added, because %s; the third argument 'listed' leaves all newer parts out",
+        "the part with the manifest %s is newer than the copy of the part list, and"
+            + " can't be added, because %s; give 'listed' as the function's third argument to"
+            + " leave all newer parts out",
         key,
         why);
   }

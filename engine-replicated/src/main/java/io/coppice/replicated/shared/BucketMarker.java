@@ -61,7 +61,8 @@ public final class BucketMarker {
     if (!hasManifest(store, session, paths)) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "the shared table %s is not in %s, which lacks the object %s; all replicas need the same bucket. If this is it, upload any file with that key",
+          "the shared table %s is not in %s, which lacks the object %s; all replicas need"
+              + " the same bucket. If this is the right bucket, upload any file under that key",
           paths.table(),
           store.address(),
           key.get());

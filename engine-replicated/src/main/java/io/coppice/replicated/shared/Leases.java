@@ -53,7 +53,10 @@ public final class Leases {
       return Optional.of(new Lease(session, committed.paths().get(2)));
     }
     if (!(result instanceof MultiResult.Refused refused)) {
-      throw new SessionLostException("ZooKeeper did not grant a lease on " + paths.table());
+      throw new SessionLostException(
+          "ZooKeeper did not grant a lease on "
+              + paths.table()
+              + "; check that ZooKeeper is reachable, and try again");
     }
     if (refused.reason() == MultiResult.Reason.NO_NODE) {
       return Optional.empty();

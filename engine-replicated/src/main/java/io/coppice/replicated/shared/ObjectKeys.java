@@ -51,7 +51,8 @@ public record ObjectKeys(String location) {
     if (!text.startsWith(HEAD) || !text.endsWith("\n")) {
       throw EngineException.of(
           ErrorCode.UNKNOWN_FORMAT_VERSION,
-          "the shared table has '%s' in ZooKeeper, expected format version 1; upgrade this server",
+          "the shared table has '%s' in ZooKeeper, expected format version 1; a newer"
+              + " release wrote it, so upgrade this server",
           text.lines().findFirst().orElse(""));
     }
     return new ObjectKeys(text.substring(HEAD.length(), text.length() - 1));

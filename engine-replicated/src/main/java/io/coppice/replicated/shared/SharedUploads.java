@@ -88,7 +88,8 @@ public final class SharedUploads implements ObjectDisk.Owner {
                 () ->
                     EngineException.of(
                         ErrorCode.TABLE_IS_READ_ONLY,
-                        "the shared table takes no files without ZooKeeper; see system.replicas"))
+                        "the shared table cannot be written while it has no ZooKeeper session; see"
+                            + " system.replicas, and try again when it has one"))
             .keys()
             .key(nextId++);
     unpublished.put(key, State.LOCAL);

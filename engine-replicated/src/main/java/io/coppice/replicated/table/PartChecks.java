@@ -44,7 +44,9 @@ final class PartChecks implements PartSource {
   @Override
   public Optional<PartSource.Lent> lend(PartName part) {
     if (replica.stopped().contains(Activity.REPLICATED_SENDS)) {
-      throw replica.error(ErrorCode.ABORTED, "it sends no parts; SYSTEM START REPLICATED SENDS");
+      throw replica.error(
+          ErrorCode.ABORTED,
+          "this replica's sends of parts are stopped; run SYSTEM START REPLICATED SENDS on it");
     }
     return replica
         .parts()

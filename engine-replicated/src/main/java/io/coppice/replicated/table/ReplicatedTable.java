@@ -363,7 +363,8 @@ public final class ReplicatedTable {
       if (left.isEmpty() && !readOnly() && !shown.getAsBoolean()) {
         throw replica.error(
             ErrorCode.TIMEOUT_EXCEEDED,
-            "after %d s it still waits for the tables that transactions have written with it %s; see their system.replication_queue",
+            "after %d s the replica still waits for the tables %s, which transactions have"
+                + " written together with it; see their entries in system.replication_queue",
             limit.toSeconds(),
             awaitedTables());
       }
@@ -483,7 +484,9 @@ public final class ReplicatedTable {
 
   private void requireOther(String other) {
     if (other.equals(name())) {
-      throw replica.error(ErrorCode.TABLE_WAS_NOT_DROPPED, "it can't drop itself; use DROP TABLE");
+      throw replica.error(
+          ErrorCode.TABLE_WAS_NOT_DROPPED,
+          "SYSTEM DROP REPLICA cannot drop this server's own replica; use DROP TABLE");
     }
   }
 
@@ -612,8 +615,8 @@ public final class ReplicatedTable {
             if (quorums.required(part) == 0 && here.holding(part).isEmpty()) {
               throw replica.error(
                   ErrorCode.REPLICA_IS_NOT_IN_QUORUM,
-                  "it does not have part %s yet, which may have had its quorum; ask another"
-                      + " replica, or SYSTEM SYNC REPLICA",
+                  "this replica does not yet have part %s, which may already have reached its"
+                      + " quorum; ask another replica, or run SYSTEM SYNC REPLICA",
                   part);
             }
           }
@@ -640,7 +643,8 @@ public final class ReplicatedTable {
         && !restarter.await(replica.progress(), HIDDEN_WAIT, any -> showsTransactions(last))) {
       throw replica.error(
           ErrorCode.REPLICA_IS_NOT_IN_QUORUM,
-          "part %s waits for the other parts of a transaction; ask another replica, or SYSTEM SYNC REPLICA",
+          "part %s waits for the other parts of a transaction; ask another replica, or run"
+              + " SYSTEM SYNC REPLICA",
           hidden.get(0));
     }
   }
@@ -676,13 +680,13 @@ public final class ReplicatedTable {
     if (replica.shared().isPresent()) {
       throw replica.error(
           ErrorCode.NOT_IMPLEMENTED,
-          "a shared table fetches no parts of other tables; use ATTACH PARTITION FROM or INSERT"
-              + " SELECT");
+          "a shared table cannot FETCH parts of other tables; use ATTACH PARTITION FROM or"
+              + " INSERT SELECT");
     }
     if (Replica.partNames(replica.parts().detached()).stream().anyMatch(meant)) {
       throw replica.error(
           ErrorCode.PARTITION_ALREADY_EXISTS,
-          "such parts are already in detached/; attach or drop them first");
+          "the parts to fetch are already in detached/; attach or drop them first");
     }
     session.sync();
     List<Peer> peers = downloads.best(Peer.all(session, from));
@@ -695,7 +699,7 @@ public final class ReplicatedTable {
                 () ->
                     replica.error(
                         ErrorCode.NO_ACTIVE_REPLICAS,
-                        "can't fetch from %s: no replica is active there",
+                        "can't fetch from %s: no replica is active there; start one, and try again",
                         from.root()));
     List<PartName> parts =
         VirtualParts.of(
@@ -705,7 +709,9 @@ public final class ReplicatedTable {
             .names();
     if (parts.isEmpty()) {
       throw replica.error(
-          ErrorCode.PARTITION_DOESNT_EXIST, "%s has no such parts", best.paths().root());
+          ErrorCode.PARTITION_DOESNT_EXIST,
+          "%s has no such parts; check the partition or part name",
+          best.paths().root());
     }
     Disk disk = replica.local().directory();
     List<Downloads.Received> received = new ArrayList<>();
@@ -804,7 +810,8 @@ public final class ReplicatedTable {
           statement.check();
           tenure.requireGoing();
           if (replica.time().monotonicNanos() - deadlineNanos > 0) {
-            throw replica.error(ErrorCode.TIMEOUT_EXCEEDED, "part %s takes too long", part);
+            throw replica.error(
+                ErrorCode.TIMEOUT_EXCEEDED, "fetching part %s has timed out; try again", part);
           }
         };
     for (Map.Entry<Peer, List<PartName>> peer :
@@ -841,7 +848,8 @@ public final class ReplicatedTable {
                   && mutation.parsedCommands().orElse(List.of()).stream().anyMatch(matters)) {
                 throw replica.error(
                     ErrorCode.BAD_ARGUMENTS,
-                    "can't fetch from %s, whose parts have yet to follow an ALTER; wait for its mutation %s, or set %s = 1",
+                    "can't fetch from %s, whose parts still await an ALTER; wait for its mutation"
+                        + " %s, or set %s = 1 to fetch the parts unchanged",
                     from.root(),
                     id,
                     ChangeKeys.COPPICE_ALLOW_ROW_LOSS);

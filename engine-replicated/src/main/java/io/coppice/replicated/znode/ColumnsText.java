@@ -148,7 +148,8 @@ final class ColumnsText {
         || columns.stream().anyMatch(column -> column.type().isEmpty())) {
       throw EngineException.of(
           ErrorCode.CANNOT_PARSE_TEXT,
-          "columns in ZooKeeper: expected %s columns with their types, found %s",
+          "the table's list of columns in ZooKeeper is malformed: expected %s columns with"
+              + " their types, found %s",
           count,
           columns.stream().map(Column::name).toList());
     }

@@ -23,7 +23,9 @@ public final class Macros {
     for (int level = 0; expanded.indexOf('{') >= 0; level++) {
       if (level == MAX_LEVELS || expanded.length() > MAX_CHARS) {
         throw EngineException.of(
-            ErrorCode.SYNTAX_ERROR, "the macros in '%s' do not end; does one name itself?", text);
+            ErrorCode.SYNTAX_ERROR,
+            "the macros in '%s' expand without end; check that no macro refers to itself",
+            text);
       }
       expanded = once(expanded, macros);
     }
@@ -36,13 +38,16 @@ public final class Macros {
     for (int open = text.indexOf('{'); open >= 0; open = text.indexOf('{', at)) {
       int close = text.indexOf('}', open);
       if (close < 0) {
-        throw EngineException.of(ErrorCode.SYNTAX_ERROR, "a { without its } in '%s'", text);
+        throw EngineException.of(
+            ErrorCode.SYNTAX_ERROR,
+            "'%s' has a { without a closing }; write a macro as {name}",
+            text);
       }
       String name = text.substring(open + 1, close);
       if (!macros.containsKey(name)) {
         throw EngineException.of(
             ErrorCode.NO_ELEMENTS_IN_CONFIG,
-            "no macro '%s' for '%s'; there are %s",
+            "the macro '%s' in '%s' is not defined in the configuration; there are %s",
             name,
             text,
             new TreeSet<>(macros.keySet()));

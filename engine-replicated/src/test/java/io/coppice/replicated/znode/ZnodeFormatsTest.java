@@ -183,9 +183,11 @@ class ZnodeFormatsTest {
   void macrosMayNameMacrosButNotForEver() {
     Map<String, String> macros = Map.of("a", "{b}-{b}", "b", "1", "loop", "{loop}{loop}");
     assertThat(Macros.expand("/{a}/x", macros)).isEqualTo("/1-1/x");
-    assertThatThrownBy(() -> Macros.expand("{c}", macros)).hasMessageContaining("no macro 'c'");
-    assertThatThrownBy(() -> Macros.expand("{a", macros)).hasMessageContaining("without its }");
-    assertThatThrownBy(() -> Macros.expand("{loop}", macros)).hasMessageContaining("do not end");
+    assertThatThrownBy(() -> Macros.expand("{c}", macros)).hasMessageContaining("the macro 'c'");
+    assertThatThrownBy(() -> Macros.expand("{a", macros))
+        .hasMessageContaining("without a closing }");
+    assertThatThrownBy(() -> Macros.expand("{loop}", macros))
+        .hasMessageContaining("expand without end");
   }
 
   @Test

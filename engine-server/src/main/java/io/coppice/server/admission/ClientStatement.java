@@ -95,7 +95,8 @@ public record ClientStatement(Script.Item item, InputStream data) {
       // The values are quoted with backslashes, which would end their strings.
       throw new EngineException(
           ErrorCode.NOT_IMPLEMENTED,
-          "a server does not support query parameters with standard_sql");
+          "a server does not support query parameters with standard_sql; write the values"
+              + " into the statement, or use the embedded JDBC driver");
     }
     Optional<Script.Item> known = cut || !cached ? Optional.empty() : ParsedQueries.find(filled);
     if (known.isPresent()) {
@@ -107,7 +108,10 @@ public record ClientStatement(Script.Item item, InputStream data) {
       item =
           script
               .next()
-              .orElseThrow(() -> EngineException.of(ErrorCode.SYNTAX_ERROR, "an empty query"));
+              .orElseThrow(
+                  () ->
+                      EngineException.of(
+                          ErrorCode.SYNTAX_ERROR, "the query is empty; send a statement"));
     } catch (EngineException e) {
       throw cut && e.code() == ErrorCode.SYNTAX_ERROR
           ? tooLong(mostBytes, "; or it has an error before its rows: " + e.getMessage())
@@ -176,7 +180,9 @@ public record ClientStatement(Script.Item item, InputStream data) {
 
   private static ClientStatement withoutRows(Script.Item item, boolean moreFollows) {
     if (moreFollows) {
-      throw EngineException.of(ErrorCode.SYNTAX_ERROR, "expected one statement, found more");
+      throw EngineException.of(
+          ErrorCode.SYNTAX_ERROR,
+          "expected one statement, found more; send each statement in its own request");
     }
     return new ClientStatement(item, InputStream.nullInputStream());
   }

@@ -61,7 +61,8 @@ public final class QuerySlots {
   private EngineException full() {
     return EngineException.of(
         ErrorCode.TOO_MANY_SIMULTANEOUS_QUERIES,
-        "%d statements are running; try again, or another replica",
+        "%d statements are already running, which is the server's limit; try again, or"
+            + " use another replica",
         usual.size());
   }
 }

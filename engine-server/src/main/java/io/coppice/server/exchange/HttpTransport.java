@@ -199,7 +199,8 @@ public final class HttpTransport implements PartTransport, AutoCloseable {
     if (!address.scheme().equals(scheme())) {
       throw EngineException.of(
           ErrorCode.NETWORK_ERROR,
-          "%s: it speaks %s, expected %s as here",
+          "%s: that replica uses %s, but this server uses %s; configure the interserver"
+              + " port alike on both",
           answer.what,
           address.scheme(),
           scheme());
@@ -285,7 +286,7 @@ public final class HttpTransport implements PartTransport, AutoCloseable {
       if (body.read() < 0) {
         throw EngineException.of(
             ErrorCode.NO_SUCH_DATA_PART,
-            "the answer is empty, which is how 18.16 says that it has no such part");
+            "the replica's answer is empty, which in ClickHouse 18.16 means that it has no such part");
       }
       body.reset();
       Matcher version = VERSION.matcher(String.valueOf(List.of(response.getHeaders("Set-Cookie"))));

@@ -91,7 +91,7 @@ final class PartRequests extends Handler.Abstract {
     if ("true".equals(asked.getValue("compress")) || !NUMBER.matcher(wanted).matches()) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "expected compress=false, and a number as client_protocol_version");
+          "a request for a part must have compress=false, and a number as client_protocol_version");
     }
     Served served =
         Optional.ofNullable(endpoints.get(endpoint))

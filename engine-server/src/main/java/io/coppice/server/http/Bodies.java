@@ -93,7 +93,8 @@ final class Bodies {
     if (size < 0 || size > MAX_FRAME_BYTES) {
       throw EngineException.of(
           ErrorCode.TOO_LARGE_SIZE_COMPRESSED,
-          "the request has a frame of %d bytes, expected at most %d; is it compressed?",
+          "the request has a frame of %d bytes, expected at most %d; check that the body"
+              + " is compressed as the request says",
           Integer.toUnsignedLong(size),
           MAX_FRAME_BYTES);
     }

@@ -167,7 +167,9 @@ final class QueryCall {
       }
       if (statement instanceof TransactionControl && asked.parameter("session_id").isEmpty()) {
         throw new EngineException(
-            ErrorCode.INVALID_TRANSACTION, "a transaction over HTTP needs a session_id");
+            ErrorCode.INVALID_TRANSACTION,
+            "a transaction over HTTP needs a session_id; add that parameter to the URL of"
+                + " each request");
       }
       Session in = Session.changesSession(statement) ? lasting : session;
       try (QueryResult result =

@@ -85,14 +85,17 @@ final class Sessions {
     if (known == null && (asked.flag("session_check") || open == MAX_FOR_USER)) {
       throw EngineException.of(
           ErrorCode.SESSION_NOT_FOUND,
-          "there is no session %s; %d of at most %d are open",
+          "session %s does not exist or has expired, and %d of at most %d sessions of this"
+              + " user are open; begin a new session without session_check, or let one expire",
           id.get(),
           open,
           MAX_FOR_USER);
     }
     if (known != null && known.used()) {
       throw EngineException.of(
-          ErrorCode.SESSION_IS_LOCKED, "another request is using session %s", id.get());
+          ErrorCode.SESSION_IS_LOCKED,
+          "another request is using session %s; wait for that request, or use another session_id",
+          id.get());
     }
     boolean closes = asked.flag("close_session");
     Session session = known == null ? first : known.session();

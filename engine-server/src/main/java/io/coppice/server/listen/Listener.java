@@ -114,7 +114,11 @@ public final class Listener implements AutoCloseable {
       close();
       throw new EngineException(
           ErrorCode.NETWORK_ERROR,
-          "can't listen on " + ports + "; is it in use, and of this machine? " + e.getMessage(),
+          "can't listen on "
+              + ports
+              + "; check that no other program uses the port, and that the address belongs to"
+              + " this machine: "
+              + e.getMessage(),
           e);
     }
   }

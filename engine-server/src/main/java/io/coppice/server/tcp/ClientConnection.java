@@ -171,13 +171,16 @@ final class ClientConnection implements AutoCloseable {
     }
     if (first != ClientPacket.HELLO.number()) {
       throw new EngineException(
-          ErrorCode.UNEXPECTED_PACKET_FROM_CLIENT, "the first packet of a client must be Hello");
+          ErrorCode.UNEXPECTED_PACKET_FROM_CLIENT,
+          "the first packet of a client must be Hello; check that the client speaks the"
+              + " native protocol");
     }
     ClientHello hello = ClientHello.read(connection.reader());
     if (hello.user().equals(BY_SECRET)) {
       throw new EngineException(
           ErrorCode.AUTHENTICATION_FAILED,
-          "a cluster's secret is not supported; give the replica a user and a password");
+          "authentication by a cluster's secret is not supported; give the replica a user"
+              + " and a password");
     }
     Account user =
         admission.login(

@@ -63,7 +63,11 @@ public final class TcpInterface implements AutoCloseable {
         close();
         throw new EngineException(
             ErrorCode.NETWORK_ERROR,
-            "can't listen on " + port + "; is it in use, and of this machine? " + e,
+            "can't listen on "
+                + port
+                + "; check that no other program uses the port, and that the address belongs to"
+                + " this machine: "
+                + e,
             e);
       }
     }

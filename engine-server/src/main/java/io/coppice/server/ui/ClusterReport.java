@@ -146,7 +146,8 @@ public final class ClusterReport {
                   Fact.error(
                           "Table %s has different ZooKeeper paths on the replicas of one shard, so they do not share rows: %s."
                               .formatted(table.getKey(), table.getValue()),
-                          "Copy the rows of the newer table to the older one. Then drop it, and create it with the other's UUID and path.")
+                          "Copy the rows of the newer table to the older one. Then drop the newer table,"
+                              + " and create it again with the older one's UUID and path.")
                       .with("host", table.getValue().keySet().iterator().next()))
           .filter(finding -> !facts.contains(finding))
           .toList()

@@ -84,7 +84,9 @@ public final class Pages {
                 .forEach(table -> access.require("SELECT", SystemTables.DATABASE, table));
             if (!listed(engine, access).test(name)) {
               throw access.denied(
-                  "the parts of " + name.text() + " are shown to who may see all of it");
+                  "the parts of "
+                      + name.text()
+                      + " are shown only to a user who may read all its rows and columns");
             }
             yield TableReport.of(
                 engine.table(name), access, SystemAccess.seesFailures(engine, access, name));

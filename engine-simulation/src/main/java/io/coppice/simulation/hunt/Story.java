@@ -61,7 +61,7 @@ final class Story {
           "a part was broken or lost though none was damaged: %s",
           line);
       Check.invariant(
-          line.endsWith("the engine is closed") && line.startsWith("FINE")
+          line.contains("the engine is closed") && line.startsWith("FINE")
               || !line.contains("java.lang.") && !line.contains("java.util."),
           "a programming error was logged: %s",
           line);

@@ -259,9 +259,9 @@ class CompleteBackupTest {
     spoolARow("d.every");
     stop(b);
     String backup = "BACKUP DATABASE d" + TO + " SETTINGS replica_num = 1";
-    refused(ErrorCode.NO_ACTIVE_REPLICAS, backup, "its spools may have rows");
+    refused(ErrorCode.NO_ACTIVE_REPLICAS, backup, "may hold unsent rows");
     assertThat(a.sql(backup + ", coppice_allow_incomplete = 1").get(0))
-        .contains("lacks its spools");
+        .contains("lacks that host's unsent rows");
   }
 
   /** One shard takes its snapshot before the move, and the other starts after it. */

@@ -121,8 +121,7 @@ class LaggingTransactionsTest {
       List.of("BEGIN", repeat, fresh).forEach(client::sql);
       ahead.sql("DELETE FROM t WHERE 1");
       ahead.sql("RESTORE TABLE t FROM Disk('b', 't')");
-      assertThatThrownBy(() -> client.sql("COMMIT"))
-          .hasMessageContaining("has forgotten an insert");
+      assertThatThrownBy(() -> client.sql("COMMIT")).hasMessageContaining("as a duplicate");
     }
     commit(machine, repeat, fresh);
     machine.sql("SYSTEM SYNC REPLICA t");
@@ -159,8 +158,7 @@ class LaggingTransactionsTest {
           .beforeNext(
               SimEnsemble.touching(request),
               () -> List.of(removal.split(";", -1)).forEach(ahead::sql));
-      assertThatThrownBy(() -> client.sql("COMMIT"))
-          .hasMessageContaining("has forgotten an insert");
+      assertThatThrownBy(() -> client.sql("COMMIT")).hasMessageContaining("as a duplicate");
     }
     commit(lagging, named(produced, 7), named(false, 8));
     lagging.sql("SYSTEM SYNC REPLICA t");
@@ -180,8 +178,7 @@ class LaggingTransactionsTest {
       List.of("BEGIN", named(true, 7), named(false, 8)).forEach(client::sql);
       ahead.sql("TRUNCATE TABLE t");
       ahead.sql("RESTORE TABLE t PARTITION 1 FROM Disk('b', 't')");
-      assertThatThrownBy(() -> client.sql("COMMIT"))
-          .hasMessageContaining("has forgotten an insert");
+      assertThatThrownBy(() -> client.sql("COMMIT")).hasMessageContaining("as a duplicate");
     }
     assertThat(ahead.sql("SELECT k FROM t")).containsExactly("1");
   }

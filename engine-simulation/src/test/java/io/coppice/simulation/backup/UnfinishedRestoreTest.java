@@ -135,7 +135,8 @@ class UnfinishedRestoreTest {
     last.sql(RESTORE + " SETTINGS structure_only = 1");
     last.sql(
         "INSERT INTO d.b SETTINGS async_insert = 1, wait_for_async_insert = 0, async_insert_use_adaptive_busy_timeout = 0, async_insert_busy_timeout_max_ms = 600000 VALUES (9)");
-    assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, first, RESTORE)).contains("has got rows");
+    assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, first, RESTORE))
+        .contains("has received rows");
     last.sql("INSERT INTO d.b VALUES (10)");
     assertThat(last.sql("SELECT k FROM d.b ORDER BY k")).containsExactly("9", "10");
   }
@@ -180,7 +181,7 @@ class UnfinishedRestoreTest {
     }
     for (String again : List.of(RESTORE, RESTORE + add)) {
       assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, first, again))
-          .contains("lost with its znodes");
+          .contains("was lost from ZooKeeper");
     }
     assertThat(first.sql(COUNTS)).containsExactly("6\t3\t0");
 
@@ -402,7 +403,8 @@ class UnfinishedRestoreTest {
     String adding = RESTORE + " SETTINGS allow_non_empty_tables = 1";
     interrupt(adding, UnfinishedRestoreTest::addsThirdPart);
     first.sql("ALTER TABLE d.b " + removal);
-    assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, first, adding)).contains("removed since");
+    assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, first, adding))
+        .contains("have since been deleted");
     assertThat(first.sql(COUNTS)).containsExactly("6\t2\t0");
     first.sql(adding + ", coppice_allow_removed_parts = 1");
     requireEnded("6\t6\t6");
@@ -436,7 +438,8 @@ class UnfinishedRestoreTest {
             "DELETE FROM d.s WHERE k = 1",
             "INSERT INTO d.s VALUES (1, 6)",
             "COMMIT");
-    assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, first, again)).contains("removed since");
+    assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, first, again))
+        .contains("have since been deleted");
     assertThat(first.sql("SELECT v FROM d.s")).containsExactly("6");
     first.sql("TRUNCATE TABLE d.s");
     first.sql(again);
@@ -449,7 +452,8 @@ class UnfinishedRestoreTest {
     String again =
         interruptAfterItsOnlyPart(
             engine, "INSERT INTO d.s VALUES (1, -5)", "OPTIMIZE TABLE d.s FINAL");
-    assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, first, again)).contains("removed since");
+    assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, first, again))
+        .contains("have since been deleted");
     assertThat(first.sql("SELECT v FROM d.s")).isEmpty();
   }
 
@@ -463,7 +467,8 @@ class UnfinishedRestoreTest {
         .beforeNext(
             SimEnsemble.touching("checking tables"),
             () -> last.sql("ALTER TABLE d.b DROP PARTITION 1 SETTINGS alter_sync = 2"));
-    assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, first, adding)).contains("removed since");
+    assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, first, adding))
+        .contains("have since been deleted");
     assertThat(first.sql("SELECT k FROM d.b ORDER BY k")).containsExactly("0", "2");
   }
 

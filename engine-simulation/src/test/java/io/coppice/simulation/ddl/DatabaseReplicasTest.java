@@ -209,7 +209,10 @@ class DatabaseReplicasTest {
     db.fillLog(db.a);
     db.world.restoreZnodes(copy);
     db.world.run(Duration.ofSeconds(30));
-    assertThat(problems(db.b)).singleElement().asString().contains("ZooKeeper is older");
+    assertThat(problems(db.b))
+        .singleElement()
+        .asString()
+        .contains("ZooKeeper has gone back in time");
     assertThat(db.sql(db.b, "SELECT k FROM t")).containsExactly("1");
     db.machines.forEach(machine -> db.cluster.sql(machine, "SYSTEM RESTORE DATABASE REPLICA r"));
     db.assertSame("after the restore");

@@ -349,7 +349,7 @@ class OlderQueueTest {
       db.world.restoreZnodes(copy);
       db.world.run(WHILE);
       assertThatThrownBy(() -> db.sql(db.c, "INSERT INTO t VALUES (2)"))
-          .hasMessageContaining("ZooKeeper is older");
+          .hasMessageContaining("ZooKeeper has gone back in time");
       db.machines.forEach(machine -> db.sql(machine, RESTORE));
       db.assertSame("after the restore");
       assertThat(db.sql(db.c, "SELECT v FROM t")).containsExactly("1");

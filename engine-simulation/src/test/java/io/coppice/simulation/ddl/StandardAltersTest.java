@@ -59,15 +59,27 @@ class StandardAltersTest {
             grid.c,
             "ALTER TABLE t MODIFY COLUMN v Nullable(Decimal(14, 2)), ADD CONSTRAINT c CHECK n > 0",
             "INSERT INTO t VALUES (1000, 1.25, 1, 'a')");
-        assertFails(grid, alter + "UPDATE v = v * 2 WHERE true", "translated for");
-        assertFails(grid, "UPDATE t ON CLUSTER grid SET n = -1 WHERE true", "translated for");
-        assertFails(grid, "DELETE FROM t ON CLUSTER grid WHERE v + 1 = 2", "translated for");
-        assertFails(grid, alter + "CLEAR COLUMN n", "translated for");
-        String view = "CREATE OR REPLACE VIEW w ON CLUSTER grid AS SELECT ";
-        assertFails(grid, view + "v * 2 AS x FROM t", "translated for");
         assertFails(
-            grid, "CREATE TABLE u ON CLUSTER grid AS SELECT v * 2 AS x FROM t", "translated for");
-        assertFails(grid, alter + "DELETE WHERE n IN (SELECT v * 1 FROM t)", "translated for");
+            grid, alter + "UPDATE v = v * 2 WHERE true", "changed since the statement was checked");
+        assertFails(
+            grid,
+            "UPDATE t ON CLUSTER grid SET n = -1 WHERE true",
+            "changed since the statement was checked");
+        assertFails(
+            grid,
+            "DELETE FROM t ON CLUSTER grid WHERE v + 1 = 2",
+            "changed since the statement was checked");
+        assertFails(grid, alter + "CLEAR COLUMN n", "changed since the statement was checked");
+        String view = "CREATE OR REPLACE VIEW w ON CLUSTER grid AS SELECT ";
+        assertFails(grid, view + "v * 2 AS x FROM t", "changed since the statement was checked");
+        assertFails(
+            grid,
+            "CREATE TABLE u ON CLUSTER grid AS SELECT v * 2 AS x FROM t",
+            "changed since the statement was checked");
+        assertFails(
+            grid,
+            alter + "DELETE WHERE n IN (SELECT v * 1 FROM t)",
+            "changed since the statement was checked");
         grid.sql(
             grid.a,
             ON,

@@ -14,7 +14,7 @@ final class Refusals {
   private static final Pattern UNKNOWN_OUTCOME =
       Pattern.compile(
           "^(NETWORK_ERROR|KEEPER_EXCEPTION|UNKNOWN_STATUS_OF_\\w+|UNFINISHED|QUERY_WAS_CANCELLED|TIMEOUT_EXCEEDED) "
-              + "|^ABORTED mutation_\\d+.txt waits");
+              + "|^ABORTED mutation_\\d+.txt cannot run");
 
   /** The further errors after which an insert, an ATTACH or a RESTORE may be done in part. */
   private static final Pattern INTERRUPTED = Pattern.compile("^(TABLE_IS_READ_ONLY|NO_ZOOKEEPER) ");
@@ -43,25 +43,24 @@ final class Refusals {
               "can't drop column .* depends on it",
               "Another part of the definition needs the column."),
           lasting(
-              "this replica lacked \\d+ of the parts",
+              "this replica did not have \\d+ of the parts",
               "Only another replica has some of the detached rows."),
           lasting(
-              "that the table lacks, and lacks \\w+ of the same type",
+              "that the table lacks, and lacks the table's column \\w+ of the same type",
               "A fetched part does not say whether its column was renamed."),
           lasting(
               "can't fetch from \\S+, which has a different",
               "A fetched part does not say which keys and indexes wrote it."),
           lasting("has no DEFAULT that could be removed", "The column has no default."),
           lasting("^TABLE_ALREADY_EXISTS ", "The table is attached."),
+          lasting("needs a value for its NULLs", "A NULL would have no value in the new type."),
           lasting(
-              "needs a DEFAULT for what is NULL", "A NULL would have no value in the new type."),
-          lasting(
-              "has producers of its own",
+              "already has producers with the names",
               "The rows of one producer would pass for those of the other."),
           lasting(
               "^INVALID_PARTITION_VALUE .* expected 0", "The view's target has no partition key."),
           lasting(
-              "it is unknown which of its rows",
+              "it is unknown which of the producer's rows",
               "Another table has taken the name under which a producer wrote."),
           lasting("has no producer", "There is no such producer."),
           lasting(
@@ -71,7 +70,7 @@ final class Refusals {
               "has \\d+ rows.*; restore AS another table",
               "RESTORE adds to rows only if it is asked to."),
           lasting(
-              "a materialized view that needs whole blocks",
+              "[aA] materialized view that needs whole blocks",
               "The view would get rows twice. Ids by rows would allow it."),
           lasting("^(NOT_FOUND_COLUMN_IN_BLOCK|NO_SUCH_COLUMN_IN_TABLE) ", "The column is gone."),
           lasting(
@@ -84,7 +83,7 @@ final class Refusals {
               "^ARGUMENT_OUT_OF_BOUND producer",
               "The rows are not those after the producer's position."),
           lasting("the primary key must stay a prefix", "The parts are sorted by the present key."),
-          lasting("an index is of columns", "An index needs a column."),
+          lasting("an index must use columns", "An index needs a column."),
           lasting("^NO_SUCH_PROJECTION_IN_TABLE ", "The projection is gone."),
           lasting("uses column \\w+, which is not stored", "A TTL reads only stored columns."),
           lasting("^VALUE_IS_OUT_OF_RANGE_OF_DATA_TYPE ", "A stored value would change."),
@@ -95,7 +94,7 @@ final class Refusals {
               "allow_suspicious_ttl_expressions",
               "A roll-up that computes a key column must be asked for."),
           lasting("the retry could lose or double rows", "A token has come back in other blocks."),
-          lasting("(there is|has) no index", "The index is gone."),
+          lasting("(there is|has) no index|AFTER names index", "The index is gone."),
           lasting("its RESTORE is unfinished", "The rows would be mixed with those of the backup."),
           lasting("may have finished the interrupted RESTORE", "The rows could be restored twice."),
           lasting(

@@ -467,7 +467,8 @@ class MovedIdsStoriesTest {
     List.of("TRUNCATE TABLE t", restore).forEach(c::sql);
     assertThat(catchThrowable(() -> empty(1))).hasMessageContaining("SYSTEM SET PRODUCER");
     c.sql("SYSTEM SET PRODUCER 'p' TO 1 IN TABLE t");
-    assertThat(catchThrowable(() -> empty(1))).hasMessageContaining("producers of its own");
+    assertThat(catchThrowable(() -> empty(1)))
+        .hasMessageContaining("already has producers with the names");
     produce(c, "p", 1);
     assertThat(grid.ofAllShards("SELECT k FROM t")).containsExactly("0", "1", "7", "8", "9");
   }
@@ -478,7 +479,8 @@ class MovedIdsStoriesTest {
     empty(1);
     produce(c, "p", 1);
     List.of(1, 2).forEach(k -> produce(e, "p", k));
-    assertThat(catchThrowable(() -> empty(1, 3))).hasMessageContaining("producers of its own");
+    assertThat(catchThrowable(() -> empty(1, 3)))
+        .hasMessageContaining("already has producers with the names");
   }
 
   @Test
@@ -509,7 +511,7 @@ class MovedIdsStoriesTest {
     Throwable refusal = catchThrowable(() -> empty(1));
     c.sql(insert + "1 VALUES (6)");
     assertThat(grid.ofAllShards("SELECT k FROM t")).containsExactly("0", "1", "5", "6");
-    assertThat(refusal).hasMessageContaining("producers of its own");
+    assertThat(refusal).hasMessageContaining("already has producers with the names");
   }
 
   @Test

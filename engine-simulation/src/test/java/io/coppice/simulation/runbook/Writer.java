@@ -18,7 +18,8 @@ import java.util.stream.LongStream;
  * until it is acknowledged.
  */
 final class Writer {
-  private static final Pattern UNKNOWN = Pattern.compile("which of its rows (\\S+) has");
+  private static final Pattern UNKNOWN =
+      Pattern.compile("which of the producer's rows table (\\S+) has");
 
   final int who;
   final String table;

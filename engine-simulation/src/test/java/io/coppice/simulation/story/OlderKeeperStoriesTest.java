@@ -83,7 +83,7 @@ class OlderKeeperStoriesTest extends TwoReplicas {
     for (SimReplica machine : machines) {
       assertThat(rows(machine)).as("rows of %s", machine).isEqualTo(rows);
       assertThat(refused(ErrorCode.TABLE_IS_READ_ONLY, () -> insert(machine, 99)))
-          .contains("is older", "SYSTEM RESTORE REPLICA default.t");
+          .contains("has an older state", "SYSTEM RESTORE REPLICA default.t");
       assertThat(detached(machine)).isEmpty();
     }
   }

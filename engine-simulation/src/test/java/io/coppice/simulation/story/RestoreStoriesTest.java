@@ -658,7 +658,7 @@ class RestoreStoriesTest extends TwoReplicas {
     seconds(240);
     assertThat(rows(a)).hasSize(1);
     assertThat(refused(ErrorCode.DUPLICATE_DATA_PART, beginWriting(insert, inTransaction)::join))
-        .contains("has lost a part since");
+        .contains("has since lost or dropped a part");
   }
 
   /** Regression: the retry's only id had gone with the first part, so the other came twice. */

@@ -124,7 +124,7 @@ class TransactionStoriesTest extends TwoReplicas {
         }
       }
       client.sql(inserts[1]);
-      assertThatThrownBy(() -> client.sql("COMMIT")).hasMessageContaining("forgotten an insert");
+      assertThatThrownBy(() -> client.sql("COMMIT")).hasMessageContaining("as a duplicate");
     }
     commit(b, inserts);
     allShow(5, 5);
@@ -431,7 +431,7 @@ class TransactionStoriesTest extends TwoReplicas {
       b.sql("SYSTEM DROP PRODUCER 'p' FROM TABLE t");
       b.sql(produce("t", 1, "(0, 2, 0)"));
       client.sql(produce("t", 2, "(0, 4, 0)"));
-      assertThatThrownBy(() -> client.sql("COMMIT")).hasMessageContaining("forgotten an insert");
+      assertThatThrownBy(() -> client.sql("COMMIT")).hasMessageContaining("as a duplicate");
     }
     allShow(2, 0);
   }
@@ -451,7 +451,7 @@ class TransactionStoriesTest extends TwoReplicas {
       b.sql("ALTER TABLE t DROP PART '%s'".formatted(b.parts("t").get(1)));
       b.sql("OPTIMIZE TABLE t FINAL");
       b.sql("TRUNCATE TABLE u");
-      assertThatThrownBy(() -> client.sql("COMMIT")).hasMessageContaining("forgotten an insert");
+      assertThatThrownBy(() -> client.sql("COMMIT")).hasMessageContaining("as a duplicate");
     }
     allShow(3, 0);
   }
@@ -491,7 +491,7 @@ class TransactionStoriesTest extends TwoReplicas {
         client.sql(named("t", 5, false));
         refused(ErrorCode.ALL_REPLICAS_ARE_STALE, () -> client.sql(SUMS));
       } else {
-        assertThatThrownBy(() -> client.sql("COMMIT")).hasMessageContaining("forgotten an insert");
+        assertThatThrownBy(() -> client.sql("COMMIT")).hasMessageContaining("as a duplicate");
       }
     }
     allShow(3, 0);
@@ -554,7 +554,7 @@ class TransactionStoriesTest extends TwoReplicas {
       world.everywhere("SYSTEM RESTORE REPLICA t");
       world.everywhere("SYSTEM RESTORE REPLICA u");
       insert(b, 1);
-      assertThatThrownBy(() -> client.sql("COMMIT")).hasMessageContaining("forgotten an insert");
+      assertThatThrownBy(() -> client.sql("COMMIT")).hasMessageContaining("as a duplicate");
     }
     allShow(1, 0);
   }

@@ -119,7 +119,7 @@ public final class AccessBackup {
       }
       Optional<String> unknown = read(List.of(file.split("\n", -1)).iterator(), random, leftOut);
       if (unknown.isPresent()) {
-        leftOut.accept(notUnderstood(unknown.get(), "no user, role, policy, profile or quota is"));
+        leftOut.accept(notUnderstood(unknown.get(), "no user, role, policy, profile or quota was"));
         entities.clear();
         return;
       }
@@ -130,7 +130,8 @@ public final class AccessBackup {
   private static EngineException notUnderstood(String what, String consequence) {
     return EngineException.of(
         ErrorCode.INCORRECT_ACCESS_ENTITY_DEFINITION,
-        "%s of the backup is not understood, so %s restored",
+        "%s in the backup cannot be parsed, so %s restored; restore it with the release"
+            + " that wrote the backup, or create it again",
         what,
         consequence);
   }
@@ -172,7 +173,7 @@ public final class AccessBackup {
         if (kind.get() != EntityKind.USER) {
           return Optional.of(what);
         }
-        leftOut.accept(notUnderstood(what, "that user is not"));
+        leftOut.accept(notUnderstood(what, "that user was not"));
       }
     }
     return Optional.empty();

@@ -134,7 +134,7 @@ final class AccessChanges {
       if (clause instanceof Clause.InStorage in && !in.storage().equals(storage)) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
-            "there is no storage %s to write to; there is %s",
+            "there is no access storage %s to write to; there is %s",
             in.storage(),
             storage);
       }
@@ -183,7 +183,7 @@ final class AccessChanges {
       if (roles.putIfAbsent(role.id(), false) == null && altering) {
         throw EngineException.of(
             ErrorCode.SET_NON_GRANTED_ROLE,
-            "%s is not granted to %s",
+            "%s is not granted to %s; GRANT it first",
             role.described(),
             user.described());
       }
@@ -211,7 +211,10 @@ final class AccessChanges {
         if (Stream.concat(Stream.of(role), within.enabledRoles().stream())
             .anyMatch(one -> one.id().equals(grantee.id()))) {
           throw EngineException.of(
-              ErrorCode.BAD_ARGUMENTS, "%s would be granted to itself", grantee.described());
+              ErrorCode.BAD_ARGUMENTS,
+              "%s would be granted to itself, directly or through other roles; roles must not"
+                  + " form a cycle",
+              grantee.described());
         }
         roles.merge(role.id(), grant.option(), Boolean::logicalOr);
       } else if (grant.option()) {

@@ -264,12 +264,13 @@ public final class AccessControl {
             .orElseThrow(
                 () ->
                     new EngineException(
-                        ErrorCode.ACCESS_DENIED, "the user of this session has been dropped"));
+                        ErrorCode.ACCESS_DENIED,
+                        "the user of this session has been dropped; log in as another user"));
     if (!now.unreadable().isEmpty() && !now.isConfigured(access.user())) {
       throw EngineException.of(
           ErrorCode.ACCESS_DENIED,
-          "%s is not understood and may hold a restriction, so only the users of the configuration"
-              + " can work; the log says why",
+          "%s cannot be parsed and may hold a restriction, so only the users of the"
+              + " configuration file can work; the server's log says what to repair",
           now.unreadable().get(0));
     }
     return access;

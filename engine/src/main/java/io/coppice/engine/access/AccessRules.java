@@ -36,7 +36,11 @@ public final class AccessRules {
       for (Entity grantee : user.state().require(grant.to(), AccessChanges.GRANTEES)) {
         if (!user.user().grantees().holds(Set.of(grantee.id()))) {
           throw user.permissions()
-              .denied(grantee.described() + " is not among this user's GRANTEES");
+              .denied(
+                  "the current user may not grant to "
+                      + grantee.described()
+                      + ", which is not among its GRANTEES; an administrator can add it with ALTER USER"
+                      + " … GRANTEES");
         }
       }
     }

@@ -194,7 +194,8 @@ public record Entity(
           && all.stream().anyMatch(one -> one.kind() == Credential.Kind.NO_PASSWORD)) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
-            "%s: no_password can't stand beside other methods",
+            "%s: no_password cannot be combined with other authentication methods; choose"
+                + " one or the other",
             described());
       }
       all.forEach(one -> one.validUntil().ifPresent(Logins::expiry));

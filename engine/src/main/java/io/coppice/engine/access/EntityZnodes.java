@@ -97,7 +97,10 @@ final class EntityZnodes {
         return Collections.unmodifiableMap(nodes);
       }
     }
-    throw EngineException.of(ErrorCode.KEEPER_EXCEPTION, "%s keeps changing; try again", path);
+    throw EngineException.of(
+        ErrorCode.KEEPER_EXCEPTION,
+        "the access entities at %s in ZooKeeper keep changing; try again",
+        path);
   }
 
   private void list(Runnable creating) {
@@ -110,7 +113,11 @@ final class EntityZnodes {
     Znode list =
         parent.orElseThrow(
             () ->
-                EngineException.of(ErrorCode.KEEPER_EXCEPTION, "can't create the znode %s", path));
+                EngineException.of(
+                    ErrorCode.KEEPER_EXCEPTION,
+                    "can't create the znode %s in ZooKeeper; check that its parent exists and that"
+                        + " this server may write there",
+                    path));
     listedZxid = list.childrenZxid();
     nodes.keySet().retainAll(Set.copyOf(list.children()));
     list.children().stream()

@@ -128,8 +128,10 @@ public final class MovedRestrictions extends Restrictions {
         if (before.hasAny(select, List.of()) && then.minus(before).hasAny(select, List.of())) {
           throw refusal(
               move.what(),
-              user.described()
-                  + " could read columns that are hidden now; first revoke them for the new name");
+              "under the new name, "
+                  + user.described()
+                  + " could read columns that are now hidden from it; first revoke those columns for"
+                  + " the new name");
         }
       }
     }
@@ -226,7 +228,8 @@ public final class MovedRestrictions extends Restrictions {
     if (!own.isEmpty() && !others.isEmpty() && !own.equals(others)) {
       throw refusal(
           move.what(),
-          "the two names have different row policies, which together would show more rows; first make them equal, or drop those of one name");
+          "the old and the new name have different row policies, which together would show"
+              + " more rows; first make them equal, or drop those of one name");
     }
     Set<List<Clause>> present = there.stream().map(Entity::clauses).collect(Collectors.toSet());
     Set<EntityName> taken = new HashSet<>();

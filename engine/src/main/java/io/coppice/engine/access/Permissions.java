@@ -202,7 +202,8 @@ public final class Permissions {
   /** Refuses what would go round a row policy on a table. */
   public void requireNoPolicy(List<String> path, String what) {
     if (hasPolicy(path)) {
-      throw restricted(path, what + " would not apply it");
+      throw restricted(
+          path, what + " would bypass that policy; use a user that no row policy restricts");
     }
   }
 
@@ -226,7 +227,8 @@ public final class Permissions {
     }
     return denied(
         what
-            + " can reach any table, so it needs SELECT and REMOTE ON *.* with no revoke and no row policy");
+            + " can reach any table, so the user needs SELECT and REMOTE ON *.*, without any"
+            + " partial revoke or row policy");
   }
 
   private static EngineException policiesUnknown() {

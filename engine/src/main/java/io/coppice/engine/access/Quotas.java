@@ -97,7 +97,8 @@ public final class Quotas {
     if (most > 0 && usage.used(resource) + more > most) {
       throw EngineException.of(
           ErrorCode.QUOTA_EXCEEDED,
-          "%s has used %s = %s of %s in the %d seconds of %s; the interval ends at %s",
+          "%s has exceeded a quota: it has used %s = %s of %s allowed in %d seconds by %s;"
+              + " the interval ends at %s",
           user.name(),
           resource.text(),
           resource.text(usage.used(resource)),
@@ -156,7 +157,8 @@ public final class Quotas {
       if (known.size() >= MAX_COUNTS) {
         throw EngineException.of(
             ErrorCode.QUOTA_EXCEEDED,
-            "%s has reached its limit of %d counts, one for each key and interval; a new key must wait until an interval ends",
+            "%s already tracks %d combinations of a key and an interval, which is the limit;"
+                + " retry with a new key when an interval has ended",
             quota.described(),
             MAX_COUNTS);
       }

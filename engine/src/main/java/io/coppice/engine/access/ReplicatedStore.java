@@ -281,7 +281,8 @@ final class ReplicatedStore implements AccessStore {
       if (!(result instanceof MultiResult.Refused refused)) {
         throw EngineException.of(
             ErrorCode.KEEPER_EXCEPTION,
-            "%s: ZooKeeper did not answer, so it may or may not be done; look with SHOW ACCESS",
+            "%s: ZooKeeper did not answer, so the change may or may not have been made;"
+                + " check with SHOW ACCESS before you repeat it",
             what);
       }
       refusal = ops.get(refused.index()) + ": " + refused.reason();

@@ -71,7 +71,8 @@ public final class RestrictedTables {
         || lines.stream().anyMatch(line -> line.size() < 3 || !Stored.isId(line.get(0)))) {
       throw EngineException.of(
           ErrorCode.BACKUP_VERSION_NOT_SUPPORTED,
-          "a file of the backup is not of version '%s'",
+          "the backup's list of restricted tables is damaged, or a newer release wrote it:"
+              + " expected '%s'; restore another backup, or use the release that wrote this one",
           HEADER);
     }
     return lines.stream()

@@ -73,7 +73,8 @@ public abstract sealed class Restrictions permits MovedRestrictions, ColumnRestr
           throw refusal(
               what,
               holder.described()
-                  + " of the configuration would lose a restriction; first revoke the same for the new name there");
+                  + " is defined in the configuration file, and would lose a restriction; first"
+                  + " revoke the same rights for the new name in that file");
         }
         changed.add(holder.withGrants(rights, holder.roles()));
       }

@@ -190,7 +190,8 @@ public final class UserLimits {
     if (max > 0 && running - spare >= max) {
       throw EngineException.of(
           ErrorCode.TOO_MANY_SIMULTANEOUS_QUERIES,
-          "%d statements are running, and %s is %d; try again",
+          "%d statements are already running, and the limit %s is %d; try again when one"
+              + " has finished",
           running,
           key,
           max);

@@ -124,13 +124,13 @@ final class AlterRules {
         if (!from.add(rename.from())) {
           throw EngineException.of(
               ErrorCode.BAD_ARGUMENTS,
-              "column %s is renamed twice in one statement",
+              "column %s is renamed twice in one statement; keep one RENAME COLUMN",
               rename.from());
         }
         if (to.contains(rename.from())) {
           throw EngineException.of(
               ErrorCode.NOT_IMPLEMENTED,
-              "column %s is renamed again in one statement; give its final name in one command",
+              "column %s is renamed more than once in one statement; give its final name in one command",
               rename.from());
         }
         to.add(rename.to());
@@ -142,7 +142,7 @@ final class AlterRules {
         if (from.contains(name) || to.contains(name)) {
           throw EngineException.of(
               ErrorCode.NOT_IMPLEMENTED,
-              "column %s is renamed and modified in one statement; use two",
+              "column %s is renamed and modified in one statement; use a separate ALTER for each change",
               name);
         }
       }
@@ -181,7 +181,8 @@ final class AlterRules {
       if (holding.containsKey(rename.from())) {
         throw EngineException.of(
             ErrorCode.UNKNOWN_IDENTIFIER,
-            "can't rename column %s: a key has its part %s",
+            "can't rename column %s: a key of the table uses its subcolumn %s; copy the rows"
+                + " into a new table instead",
             rename.from(),
             holding.get(rename.from()));
       }
@@ -191,7 +192,7 @@ final class AlterRules {
       if (draft.columns.size() == 1) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
-            "column %s is the only one, it can't be cleared",
+            "can't clear column %s: it is the table's only column; use TRUNCATE or DROP PARTITION",
             clear.name());
       }
       if (clear.partition().filter(p -> p instanceof PartitionId.All).isPresent()) {
@@ -208,7 +209,10 @@ final class AlterRules {
         && draft.at(drop.name()).isPresent()) {
       if (draft.columns.size() == 1) {
         throw EngineException.of(
-            ErrorCode.BAD_ARGUMENTS, "column %s is the only one, it can't be dropped", drop.name());
+            ErrorCode.BAD_ARGUMENTS,
+            "can't drop column %s: it is the table's only column; add another column first,"
+                + " or use DROP TABLE",
+            drop.name());
       }
       refuseNeeded("drop", drop.name(), false);
     } else if (command instanceof Alter.ModifyColumnSetting modify) {
@@ -220,7 +224,9 @@ final class AlterRules {
 
   private void refuseSign(String column) {
     if ("sign".equals(special.get(column))) {
-      throw forbidden("column %s is the sign column and keeps its settings", column);
+      throw forbidden(
+          "can't change the settings of column %s: it is the sign column of the table's engine",
+          column);
     }
   }
 
@@ -249,7 +255,10 @@ final class AlterRules {
     boolean key = sorting.contains(column) || inside.contains(column) || partition.contains(column);
     if (role != null || keys && key) {
       throw forbidden(
-          "can't %s column %s: it is %s", what, column, role == null ? "of a key" : role);
+          "can't %s column %s: it is %s; to do without it, copy the rows into a new table",
+          what,
+          column,
+          role == null ? "part of a key" : "the " + role + " column of the table's engine");
     }
   }
 
@@ -273,7 +282,7 @@ final class AlterRules {
       if (mentions(projection.select(), column)) {
         throw EngineException.of(
             ErrorCode.NOT_IMPLEMENTED,
-            "%s: projection %s may need the column as it is; DROP PROJECTION first",
+            "%s: projection %s may depend on the column's current definition; DROP PROJECTION first",
             command.text(),
             projection.name());
       }
@@ -303,7 +312,7 @@ final class AlterRules {
           && (names.contains(name) || draft.owners(names).contains(name))) {
         throw EngineException.of(
             ErrorCode.ILLEGAL_COLUMN,
-            "can't drop column %s: column %s depends on it",
+            "can't drop column %s: column %s depends on it; change or drop that column first",
             name,
             column.name());
       }
@@ -311,7 +320,10 @@ final class AlterRules {
     boolean key = sorting.contains(name) || inside.contains(name) || partition.contains(name);
     if (key) {
       throw EngineException.of(
-          ErrorCode.UNKNOWN_IDENTIFIER, "can't drop column %s: a key of the table uses it", name);
+          ErrorCode.UNKNOWN_IDENTIFIER,
+          "can't drop column %s: a key of the table uses it; to do without it, copy the"
+              + " rows into a new table",
+          name);
     }
   }
 
@@ -346,7 +358,11 @@ final class AlterRules {
     String name = old.name();
     EnumChanges.check(name, from, to);
     if (inside.contains(name)) {
-      later(forbidden("column %s is in an expression of a key and keeps its type", name));
+      later(
+          forbidden(
+              "can't change the type of column %s: it is in an expression of a key; copy the"
+                  + " rows into a new table instead",
+              name));
     }
     // A version that only the engine has put behind the key is not in the primary index.
     boolean implied =
@@ -371,23 +387,28 @@ final class AlterRules {
     if (readsOther || namesOther) {
       later(
           forbidden(
-              "column %s is used in a key: as %s instead of %s the key would read other than it was"
-                  + " written",
+              "column %s is used in a key, and its stored key values would mean something else"
+                  + " as %s than as %s; to change the type, copy the rows into a new table",
               name, to.text(), from.text()));
     }
     if ("sign".equals(special.get(name)) || "is_deleted".equals(special.get(name))) {
-      throw forbidden("column %s is the %s column and keeps its type", name, special.get(name));
+      throw forbidden(
+          "can't change the type of column %s: it is the %s column of the table's engine;"
+              + " copy the rows into a new table instead",
+          name, special.get(name));
     }
     if ("version".equals(special.get(name)) && narrower(from, to)) {
       throw forbidden(
-          "column %s is the version: its type %s may only become wider, not %s",
+          "column %s is the version column of the table's engine: its type %s can only be"
+              + " widened, and cannot become %s",
           name, from.text(), to.text());
     }
     boolean defaulted = modified.defaults().isPresent() || old.defaults().isPresent();
     if (from.nullable() && !to.nullable() && storesRows && stored(old) && !defaulted) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "column %s has type %s: to be %s it needs a DEFAULT for what is NULL",
+          "column %s has type %s, and converting it to %s needs a value for its NULLs; add"
+              + " a DEFAULT to MODIFY COLUMN",
           name,
           from.text(),
           to.text());
@@ -419,7 +440,8 @@ final class AlterRules {
       if (!same) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
-            "the primary key must stay a prefix of the sorting key: at %d expected %s, found %s",
+            "the primary key must stay a prefix of the sorting key: at position %d expected"
+                + " %s, found %s",
             i + 1,
             primary.get(i).text(),
             i < elements.size() ? elements.get(i).text() : "the end");
@@ -431,7 +453,9 @@ final class AlterRules {
   void checkSortingKey(Draft draft) {
     if (table.oldSyntax() && !draft.orderBy.equals(create.orderBy())) {
       throw EngineException.of(
-          ErrorCode.BAD_ARGUMENTS, "MODIFY ORDER BY needs a table that was created with ORDER BY");
+          ErrorCode.BAD_ARGUMENTS,
+          "MODIFY ORDER BY needs a table that was created with ORDER BY; copy the rows"
+              + " into a new table instead");
     }
     List<Expression> before = new ArrayList<>(table.sortingKey());
     List<Expression> after = draft.orderBy.map(CreateTable.SortingKey::elements).orElse(before);
@@ -444,7 +468,8 @@ final class AlterRules {
         if (descending != table.descending().get(i)) {
           throw EngineException.of(
               ErrorCode.BAD_ARGUMENTS,
-              "existing parts are sorted by %s %s, so its direction can't be changed",
+              "existing parts are sorted by %s %s, so its direction can't be changed; copy the"
+                  + " rows into a new table instead",
               before.get(i).text(),
               descending ? "ascending" : "descending");
         }
@@ -463,7 +488,8 @@ final class AlterRules {
         if (addedWithDefault.contains(name)) {
           throw EngineException.of(
               ErrorCode.BAD_ARGUMENTS,
-              "column %s is added with a default expression and can't be in the sorting key",
+              "column %s is added with a default expression and can't be in the sorting key,"
+                  + " because the stored rows would be out of order; add it without a default",
               name);
         }
       }

@@ -106,7 +106,9 @@ public record Alteration(CreateTable create, List<Command> mutation) {
     if (commands.stream().anyMatch(Alter.MaterializeTtl.class::isInstance)
         && altered.ttl().isEmpty()) {
       throw EngineException.of(
-          ErrorCode.INCORRECT_QUERY, "MATERIALIZE TTL: %s has no TTL", after.name().text());
+          ErrorCode.INCORRECT_QUERY,
+          "MATERIALIZE TTL: %s has no TTL; add one with MODIFY TTL first",
+          after.name().text());
     }
     return new Alteration(after, mutation);
   }
@@ -147,8 +149,8 @@ public record Alteration(CreateTable create, List<Command> mutation) {
     if (empties) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "ALTER TABLE %s: can't drop or clear %s: part %s holds no other column, and a part must"
-              + " have one; have another written first, by MATERIALIZE COLUMN or new rows",
+          "ALTER TABLE %s: can't drop or clear %s: part %s stores no other column, and a"
+              + " part must have at least one; first write another column with MATERIALIZE COLUMN",
           create.name().text(),
           String.join(", ", gone),
           part);

@@ -129,7 +129,10 @@ final class ColumnCommands {
     }
     if (RESERVED.contains(name)) {
       throw EngineException.of(
-          ErrorCode.ILLEGAL_COLUMN, "can't %s column %s: MergeTree reserves the name", what, name);
+          ErrorCode.ILLEGAL_COLUMN,
+          "can't %s column %s: MergeTree reserves the name; choose another name",
+          what,
+          name);
     }
   }
 
@@ -139,7 +142,9 @@ final class ColumnCommands {
     if (taken && add.ifNotExists()) {
       if (rules.wasAdded(column.name())) {
         throw EngineException.of(
-            ErrorCode.ILLEGAL_COLUMN, "column %s is added twice in one statement", column.name());
+            ErrorCode.ILLEGAL_COLUMN,
+            "column %s is added twice in one statement; keep one ADD COLUMN",
+            column.name());
       }
       return;
     }
@@ -188,7 +193,7 @@ final class ColumnCommands {
     if (found < 0) {
       throw EngineException.of(
           ErrorCode.NO_SUCH_COLUMN_IN_TABLE,
-          "there is no column %s to put another after",
+          "AFTER names column %s, which the table does not have",
           after.name());
     }
     return found + 1;
@@ -220,7 +225,9 @@ final class ColumnCommands {
   /** The type that MODIFY COLUMN says, with what NULL behind it makes of it. */
   static Optional<DataType> typeOf(Alter.ModifyColumn modify) {
     if (modify.column().type().isEmpty() && modify.nullability().isPresent()) {
-      throw EngineException.of(ErrorCode.SYNTAX_ERROR, "NULL and NOT NULL need a type before them");
+      throw EngineException.of(
+          ErrorCode.SYNTAX_ERROR,
+          "NULL or NOT NULL must follow a type; write the column's type before it");
     }
     return modify
         .column()
@@ -312,7 +319,7 @@ final class ColumnCommands {
     if (whole) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "can't rename the Nested %s as a whole; rename its columns",
+          "can't rename the Nested column %s as a whole; rename each of its columns",
           rename.from());
     }
     if (find(rename.from(), "rename", rename.ifExists()).isEmpty()) {
@@ -322,7 +329,8 @@ final class ColumnCommands {
     if (!table(rename.from()).equals(table(rename.to()))) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "can't rename %s to %s: a column of a Nested stays in it, and others stay outside",
+          "can't rename %s to %s: a rename cannot move a column into or out of a Nested"
+              + " column; keep the name before the dot",
           rename.from(),
           rename.to());
     }
@@ -350,7 +358,9 @@ final class ColumnCommands {
               });
     }
     if (draft.columns.isEmpty()) {
-      throw EngineException.of(ErrorCode.BAD_ARGUMENTS, "can't drop all columns");
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS,
+          "can't drop all columns of a table; keep at least one, or use DROP TABLE");
     }
   }
 }

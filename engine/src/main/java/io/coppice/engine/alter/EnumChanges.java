@@ -31,7 +31,8 @@ public final class EnumChanges {
         if (number != entry.value()) {
           throw EngineException.of(
               ErrorCode.CANNOT_CONVERT_TYPE,
-              "column %s: '%s' is stored as %d and can't become %d; convert the column to String first",
+              "column %s: the Enum value '%s' is stored as the number %d, which can't be"
+                  + " changed to %d; keep the number, or convert the column to String first",
               column,
               entry.name(),
               entry.value(),

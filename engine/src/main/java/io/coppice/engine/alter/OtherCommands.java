@@ -58,7 +58,7 @@ final class OtherCommands {
     } else if (command instanceof Alter.RemoveSampleBy) {
       if (draft.sampleBy.isEmpty()) {
         throw EngineException.of(
-            ErrorCode.BAD_ARGUMENTS, "there is no SAMPLE BY that could be removed");
+            ErrorCode.BAD_ARGUMENTS, "REMOVE SAMPLE BY: the table has no sampling key");
       }
       draft.sampleBy = Optional.empty();
     } else if (command instanceof Alter.ModifyTtl modify) {
@@ -84,7 +84,9 @@ final class OtherCommands {
       draft.comment = Optional.of(modify.comment()).filter(text -> !text.isEmpty());
     } else if (command instanceof Alter.ModifyQuery) {
       throw EngineException.of(
-          ErrorCode.NOT_IMPLEMENTED, "MODIFY QUERY changes only a materialized view");
+          ErrorCode.NOT_IMPLEMENTED,
+          "MODIFY QUERY changes only a materialized view, and this table is none; leave"
+              + " the command out");
     }
   }
 
@@ -95,7 +97,9 @@ final class OtherCommands {
   private void refuseUnknown(String name) {
     if (!TableSettings.known(name)) {
       throw EngineException.of(
-          ErrorCode.BAD_ARGUMENTS, "there is no setting %s that could be reset", name);
+          ErrorCode.BAD_ARGUMENTS,
+          "RESET SETTING: the table has no setting %s; check the name",
+          name);
     }
   }
 
@@ -128,7 +132,9 @@ final class OtherCommands {
       place = at(draft.indexes, CreateTable.Index::name, after.name()) + 1;
       if (place == 0) {
         throw EngineException.of(
-            ErrorCode.BAD_ARGUMENTS, "there is no index %s to put another after", after.name());
+            ErrorCode.BAD_ARGUMENTS,
+            "AFTER names index %s, which the table does not have",
+            after.name());
       }
     }
     draft.indexes.add(place, add.index());

@@ -93,7 +93,8 @@ public record PendingDefaults(
     if (command.isPresent()) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "%s would change what an unfinished mutation of table %s stores; wait for system.mutations",
+          "%s would change what an unfinished mutation of table %s stores; wait until"
+              + " system.mutations shows that the mutation is done",
           command.get().text(),
           before.name());
     }

@@ -91,7 +91,9 @@ public final class RowRules {
       String name = assignment.column();
       if (!assigned.add(name)) {
         throw EngineException.of(
-            ErrorCode.MULTIPLE_ASSIGNMENTS_TO_COLUMN, "column %s is assigned twice", name);
+            ErrorCode.MULTIPLE_ASSIGNMENTS_TO_COLUMN,
+            "column %s is assigned twice in one UPDATE; keep one assignment",
+            name);
       }
       Optional<ColumnDefinition> column = table.column(name).filter(ColumnDefinition::stored);
       boolean virtual = column.isEmpty() && Scan.virtualColumns(table).containsKey(name);
@@ -111,7 +113,8 @@ public final class RowRules {
       if (keys.contains(name)) {
         throw EngineException.of(
             ErrorCode.CANNOT_UPDATE_COLUMN,
-            "column %s is used in a key of table %s and can't be updated",
+            "column %s is used in a key of table %s and can't be updated; insert the changed"
+                + " rows, and delete the old ones",
             name,
             table.name());
       }
@@ -175,13 +178,15 @@ public final class RowRules {
         if (sorting || computed && TableDependencies.of(table).fixedColumns().contains(name)) {
           throw EngineException.of(
               ErrorCode.CANNOT_UPDATE_COLUMN,
-              "column %s is used in a key: with other values its rows might be in no order",
+              "can't materialize column %s: it is used in a key, and new values could leave"
+                  + " the rows out of order",
               name);
         }
         if (!computed) {
           throw EngineException.of(
               ErrorCode.BAD_ARGUMENTS,
-              "column %s has no DEFAULT or MATERIALIZED expression that could be written out",
+              "can't materialize column %s: it has no DEFAULT or MATERIALIZED expression; add"
+                  + " one with MODIFY COLUMN first",
               name);
         }
         TableDependencies dependencies = TableDependencies.of(table);
@@ -323,7 +328,8 @@ public final class RowRules {
         if (renamesCleared(List.of(command), List.of(other))) {
           throw EngineException.of(
               ErrorCode.BAD_ARGUMENTS,
-              "%s: %s must finish first, in a statement of its own; see system.mutations",
+              "%s cannot be combined with %s; run that command first in its own statement, and"
+                  + " wait until system.mutations shows that it is done",
               command.text(),
               other.text());
         }

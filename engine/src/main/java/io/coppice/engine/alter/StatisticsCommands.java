@@ -59,12 +59,15 @@ final class StatisticsCommands {
               .matches("(?s)(U?Int|B?Float|Decimal|Date|Enum|Bool|IPv4).*");
       if (!kind.matches("tdigest|minmax|uniq|uniq_v2|countmin|basic|nullcount")) {
         throw EngineException.of(
-            ErrorCode.INCORRECT_QUERY, "there are no statistics of type %s", type.name());
+            ErrorCode.INCORRECT_QUERY,
+            "unknown type of statistics %s; check its name",
+            type.name());
       }
       if (!number && kind.matches("tdigest|minmax")) {
         throw EngineException.of(
             ErrorCode.ILLEGAL_STATISTICS,
-            "statistics of type %s need numbers or times, and column %s has none",
+            "statistics of type %s need a column of numbers or times, and column %s has"
+                + " another type; choose another type of statistics",
             type.name(),
             name);
       }
@@ -85,7 +88,10 @@ final class StatisticsCommands {
   private static Optional<Column> having(String name, boolean ifExists, Draft draft) {
     Optional<Column> column = draft.column(name).filter(one -> !one.statistics().isEmpty());
     if (column.isEmpty() && !ifExists) {
-      throw EngineException.of(ErrorCode.ILLEGAL_STATISTICS, "column %s has no statistics", name);
+      throw EngineException.of(
+          ErrorCode.ILLEGAL_STATISTICS,
+          "column %s has no statistics; add them with ADD STATISTICS first",
+          name);
     }
     return column;
   }

@@ -119,7 +119,9 @@ final class BackupRoutes {
         if (!lenient) {
           throw new EngineException(
               failure.code(),
-              failure.getMessage() + "; coppice_allow_incomplete = 1 backs up without its rows",
+              failure.getMessage()
+                  + "; deliver the queued rows first. With coppice_allow_incomplete = 1 the backup"
+                  + " goes on, but lacks those rows",
               e);
         }
         unsent.add(failure.getMessage().replaceAll("\\R", " "));
@@ -133,7 +135,7 @@ final class BackupRoutes {
       if (queue.broken().files() > 0) {
         throw EngineException.of(
             ErrorCode.DISTRIBUTED_BROKEN_BATCH_FILES,
-            "it has %d file(s) in broken/, which coppice spool list explains",
+            "the spool has %d undeliverable file(s) in broken/, and coppice spool list shows why",
             queue.broken().files());
       }
     }

@@ -162,7 +162,8 @@ public final class EngineBackupHost implements BackupHost {
   public RestoreTarget target() {
     if (resources.config().readOnly()) {
       throw new EngineException(
-          ErrorCode.READONLY, "can't restore: the engine was opened read-only");
+          ErrorCode.READONLY,
+          "can't restore: the engine was opened read-only; open it for writing");
     }
     return new TableRestores(engine, resources, registry, kept, unfinished);
   }

@@ -92,7 +92,8 @@ record RestoreChecks(TableRestores restores) {
     if (table.isPresent() && !checks(stored).containsAll(checks(table.get().create()))) {
       throw EngineException.of(
           ErrorCode.CANNOT_RESTORE_TABLE,
-          "the rows of the backup may violate a CHECK or a VARCHAR(n) of table %s; restore AS another table and use INSERT … SELECT, or set %s = 0",
+          "the rows of the backup may violate a CHECK or a VARCHAR(n) of table %s; restore"
+              + " AS another table and use INSERT … SELECT, or set %s = 0 to restore the rows unchecked",
           stored.name().text(),
           BackupSettings.REQUIRE_CHECKS);
     }
@@ -126,7 +127,10 @@ record RestoreChecks(TableRestores restores) {
             .noneMatch(one -> one.key().equals(wanted.key()) && one.closed())) {
       throw EngineException.of(
           ErrorCode.CANNOT_RESTORE_TABLE,
-          "table %s got part %s from an earlier RESTORE of this backup, and its rows were removed since, or other rows have cancelled them. Leave the table out, restore AS another table, or bring them back with %s = 1",
+          "table %s got part %s from an earlier RESTORE of this backup, and those rows"
+              + " have since been deleted or cancelled by other rows, so this RESTORE would"
+              + " bring them back. Leave the table out, restore AS another table, or set %s = 1"
+              + " to bring them back",
           table.get().name().text(),
           removed.get(),
           BackupSettings.ALLOW_REMOVED_PARTS);
@@ -149,7 +153,9 @@ record RestoreChecks(TableRestores restores) {
           && pending.stream().skip(i).noneMatch(later -> takesName(later, clear.name()))) {
         throw EngineException.of(
             ErrorCode.CANNOT_RESTORE_TABLE,
-            "the backup has a pending %s, but that column was renamed or dropped. Set %s = 1; if it was renamed, it then has the values that were to be cleared",
+            "the backup has an unfinished %s, but that column was later renamed or dropped,"
+                + " so the command cannot be applied. Set %s = 1 to skip the command; a renamed"
+                + " column then keeps the values that were to be cleared",
             clear.text(),
             BackupSettings.SKIP_UNKNOWN_CLEARS);
       }
@@ -175,8 +181,9 @@ record RestoreChecks(TableRestores restores) {
     if (!holders.isEmpty() && !RestoreIds.exist(session, place.paths(), key)) {
       throw EngineException.of(
           ErrorCode.CANNOT_RESTORE_TABLE,
-          "the table would join the replicas %s at %s, which have rows. Restore AS another name; or"
-              + " join them with structure_only = 1; or, if they are gone, use SYSTEM DROP REPLICA",
+          "the table would join the replicas %s at %s, which already have rows. To get the"
+              + " backup's rows, restore AS another name. To join those replicas, set"
+              + " structure_only = 1. If they are gone for good, first use SYSTEM DROP REPLICA",
           holders,
           place.paths().root());
     }
@@ -213,7 +220,8 @@ record RestoreChecks(TableRestores restores) {
   private static EngineException unlike(CreateTable existing, CreateTable inBackup) {
     return EngineException.of(
         ErrorCode.CANNOT_RESTORE_TABLE,
-        "can't restore into %s: the backup has %s; use AS and another name",
+        "can't restore into %s: its definition differs from the backup's, which is %s;"
+            + " restore AS another name",
         existing.text(),
         inBackup.named(false, inBackup.name(), Optional.empty()).text());
   }
@@ -251,7 +259,8 @@ record RestoreChecks(TableRestores restores) {
       if (!earlier.containsAll(mutationIds(replica))) {
         throw EngineException.of(
             ErrorCode.CANNOT_RESTORE_TABLE,
-            "table %s was mutated while it got its parts, so its RESTORE is unfinished; run the statement again",
+            "table %s was mutated while its parts were being restored, so its RESTORE is"
+                + " unfinished; run the statement again",
             table.name().text());
       }
     };
@@ -280,14 +289,18 @@ record RestoreChecks(TableRestores restores) {
     if (table.reader().visibleRowCount() > 0) {
       throw EngineException.of(
           ErrorCode.CANNOT_RESTORE_TABLE,
-          "table %s may have rows of an interrupted RESTORE of this backup, whose record was lost with its znodes. TRUNCATE it, restore AS another table, or keep it as it is with SYSTEM ABANDON RESTORE %s",
+          "table %s may have rows of an interrupted RESTORE of this backup, and the record"
+              + " of that RESTORE was lost from ZooKeeper. TRUNCATE it, restore AS another"
+              + " table, or keep it as it is with SYSTEM ABANDON RESTORE %s",
           table.name().text(),
           table.name().text());
     }
     if (mayHaveCancelled(table, wanted) && lost.stream().noneMatch(UnfinishedRestore::closed)) {
       throw EngineException.of(
           ErrorCode.CANNOT_RESTORE_TABLE,
-          "other rows of table %s may have cancelled those of an interrupted RESTORE of this backup, whose record was lost with its znodes. Leave the table out, or run SYSTEM ABANDON RESTORE %s first to add all rows again",
+          "other rows of table %s may have cancelled those of an interrupted RESTORE of"
+              + " this backup, and the record of that RESTORE was lost from ZooKeeper. Leave the"
+              + " table out, or run SYSTEM ABANDON RESTORE %s first to add all rows again",
           table.name().text(),
           table.name().text());
     }

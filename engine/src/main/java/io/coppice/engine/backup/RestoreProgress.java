@@ -162,7 +162,9 @@ final class RestoreProgress implements RestoreTarget.Progress {
         && !restores.added(share.table()).isEmpty()) {
       throw EngineException.of(
           ErrorCode.CANNOT_RESTORE_TABLE,
-          "table %s has rows of an interrupted RESTORE of another replica in this backup; finish that with its replica_num_in_backup, or TRUNCATE the table",
+          "table %s has rows from an interrupted RESTORE that read another replica's copy"
+              + " in this backup; finish that RESTORE with the same replica_num_in_backup, or"
+              + " TRUNCATE the table",
           table.name().text());
     }
   }
@@ -278,7 +280,8 @@ final class RestoreProgress implements RestoreTarget.Progress {
     }
     throw EngineException.of(
         ErrorCode.CANNOT_RESTORE_TABLE,
-        "table %s has got rows meanwhile, perhaps from another run of this RESTORE",
+        "table %s was empty when this RESTORE began, but has received rows since,"
+            + " perhaps from another run of it; check the table before you restore again",
         overtaken.get(0).table().name().text());
   }
 

@@ -128,11 +128,16 @@ record SystemObjects(AccessControl access, EngineObjects objects, TableRegistry 
 
   private static CreateFunction parse(String text) {
     if (!(Parser.statement(text) instanceof CreateFunction create)) {
-      throw new EngineException(ErrorCode.BACKUP_DAMAGED, "expected CREATE FUNCTION");
+      throw new EngineException(
+          ErrorCode.BACKUP_DAMAGED,
+          "a function in the backup is damaged: expected CREATE FUNCTION; restore another backup");
     }
     if (EngineObjects.isBuiltIn(create.name())) {
       throw EngineException.of(
-          ErrorCode.FUNCTION_ALREADY_EXISTS, "%s is now built in", create.name());
+          ErrorCode.FUNCTION_ALREADY_EXISTS,
+          "the backup's function %s has the name of a built-in function of this release;"
+              + " create it again under another name",
+          create.name());
     }
     return create;
   }

@@ -150,7 +150,9 @@ record TableBackups(
       } catch (EngineException e) {
         if (table.state().isOpen()) {
           throw e.within(
-              "can't wait for the rows of %s; coppice_wait_for_rows = 0 takes a replica as it is"
+              ("this replica could not catch up with the rows of %s; run SYSTEM SYNC REPLICA"
+                      + " first. With coppice_wait_for_rows = 0 the replica is backed up as it is, and"
+                      + " may lack rows")
                   .formatted(table.name().text()));
         }
       }
@@ -267,7 +269,9 @@ record TableBackups(
             .ifPresent(replica -> replica.sync(limit, false));
       } catch (EngineException e) {
         throw e.within(
-            "can't wait for the tables of database %s; coppice_wait_for_rows = 0 takes a replica as it is"
+            ("this replica could not catch up with the tables of database %s; run SYSTEM SYNC"
+                    + " DATABASE REPLICA first. With coppice_wait_for_rows = 0 the replica is backed"
+                    + " up as it is, and may lack tables")
                 .formatted(database.name()));
       }
     }
@@ -454,7 +458,8 @@ record TableBackups(
           && (storage.state().readOnly() || ReplicatedStorage.from(storage).isPresent())) {
         throw EngineException.of(
             ErrorCode.INCONSISTENT_METADATA_FOR_BACKUP,
-            "can't back up table %s while an UPDATE is pending; OPTIMIZE it",
+            "can't back up table %s while a lightweight UPDATE is not yet written into its"
+                + " parts; run OPTIMIZE TABLE on it first",
             item.name().text());
       }
     }

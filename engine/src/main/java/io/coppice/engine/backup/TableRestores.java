@@ -245,7 +245,11 @@ record TableRestores(
   public void checkMutation(List<Alter.Command> commands) {
     for (Alter.Command command : commands) {
       if (!MutationTask.serves(command)) {
-        throw EngineException.of(ErrorCode.NOT_IMPLEMENTED, "%s is not supported", command.text());
+        throw EngineException.of(
+            ErrorCode.NOT_IMPLEMENTED,
+            "the backup has the unfinished command %s, which is not supported; restore it in"
+                + " ClickHouse",
+            command.text());
       }
     }
   }
@@ -504,7 +508,9 @@ record TableRestores(
         && !table.get().mutating().finishWithin(BRIEF_WAIT)
         && table.get().reader().visibleRowCount() > 0) {
       throw new EngineException(
-          ErrorCode.TIMEOUT_EXCEEDED, "a mutation is unfinished; see system.mutations");
+          ErrorCode.TIMEOUT_EXCEEDED,
+          "a mutation of the table is unfinished; see system.mutations, and try again when"
+              + " it is done");
     }
   }
 
@@ -524,7 +530,8 @@ record TableRestores(
         && table.reader().visibleRowCount() > 0) {
       throw EngineException.of(
           ErrorCode.TIMEOUT_EXCEEDED,
-          "a mutation or a merge is unfinished; see system.mutations and system.replication_queue");
+          "a mutation or a merge of the table is unfinished; see system.mutations and"
+              + " system.replication_queue, and try again when it is done");
     }
   }
 

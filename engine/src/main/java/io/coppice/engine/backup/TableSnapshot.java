@@ -101,7 +101,10 @@ final class TableSnapshot implements Closeable {
   }
 
   static EngineException noPartitions(TableName name) {
-    return EngineException.of(ErrorCode.BAD_ARGUMENTS, "table %s has no partitions", name.text());
+    return EngineException.of(
+        ErrorCode.BAD_ARGUMENTS,
+        "table %s has no partitions, because it is no MergeTree table; leave PARTITIONS out",
+        name.text());
   }
 
   private void noteMutations(BackupMoment.Notes notes) {
@@ -309,7 +312,9 @@ final class TableSnapshot implements Closeable {
   private EngineException overtaken(String by, MutationEntry mutation) {
     return EngineException.of(
         ErrorCode.INCONSISTENT_METADATA_FOR_BACKUP,
-        "can't back up table %s: %s has changed what an unfinished mutation uses; wait for system.mutations, or back up replica %s",
+        "can't back up table %s: %s has changed a column that an unfinished mutation"
+            + " uses; wait until system.mutations shows that the mutation is done, or back up"
+            + " replica %s",
         table.name().text(),
         by,
         mutation.sourceReplica());
@@ -363,7 +368,8 @@ final class TableSnapshot implements Closeable {
     if (table.readOnly()) {
       throw EngineException.of(
           ErrorCode.INCONSISTENT_METADATA_FOR_BACKUP,
-          "can't back up the read-only table %s while an ALTER is pending; wait for system.mutations",
+          "can't back up the read-only table %s while an ALTER is pending; wait until"
+              + " system.mutations shows that the ALTER is done",
           table.name().text());
     }
     String directory = table.temporary();

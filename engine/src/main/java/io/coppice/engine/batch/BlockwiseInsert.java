@@ -120,7 +120,8 @@ public final class BlockwiseInsert implements StorageInsert {
       }
       throw EngineException.of(
           ErrorCode.TOO_MANY_ROWS_OR_BYTES,
-          "table %s takes blocks only with their ids; the sender goes on with smaller batches",
+          "table %s deduplicates inserts, so it needs an id for each block of this batch"
+              + " from a Distributed table; the sender retries with smaller batches by itself",
           route.table().name().text());
     }
     BlockIds ids = BlockIds.parse(text);
@@ -132,7 +133,8 @@ public final class BlockwiseInsert implements StorageInsert {
       if (ids.tokens().size() > Math.max(1, window / WINDOW_SHARE)) {
         throw EngineException.of(
             ErrorCode.TOO_MANY_ROWS_OR_BYTES,
-            "a batch of %d blocks is too large for the deduplication window of table %s, %d",
+            "a batch of %d blocks is too large for the deduplication window of table %s,"
+                + " which has %d entries",
             ids.tokens().size(),
             mergeTree.name().text(),
             window);

@@ -285,8 +285,9 @@ final class ReplicatedInsertBatch {
     if (!expected.containsAll(partitions) || partitions.size() < written.size()) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "table %s: the batched rows are too many for one block, or their partition is not"
-              + " deterministic; insert them one insert at a time",
+          "table %s: the asynchronous inserts cannot be written together, because they are"
+              + " too large for one block or the partition key is not deterministic; insert them"
+              + " with async_insert = 0",
           table.name().text());
     }
     if (folding

@@ -269,7 +269,9 @@ public final class Catalog {
                 .orElseThrow(
                     () ->
                         EngineException.of(
-                            ErrorCode.INCORRECT_DATA, "%s names no UUID", disk.describe(path))),
+                            ErrorCode.INCORRECT_DATA,
+                            "the definition in %s has no UUID; restore the file from a backup",
+                            disk.describe(path))),
             path);
     boolean detached =
         disk.exists(
@@ -408,7 +410,12 @@ public final class Catalog {
       return UUID.fromString(text);
     } catch (IllegalArgumentException e) {
       throw new EngineException(
-          ErrorCode.CANNOT_PARSE_UUID, disk.describe(path) + ": '" + text + "' is no UUID", e);
+          ErrorCode.CANNOT_PARSE_UUID,
+          disk.describe(path)
+              + ": '"
+              + text
+              + "' is not a valid UUID; restore the file from a backup",
+          e);
     }
   }
 
@@ -535,7 +542,7 @@ public final class Catalog {
    */
   public void requireDurable(String what) {
     if (journal.progress() == Journal.Progress.COMMITTED) {
-      throw unfinished(what + ": it has taken effect, but a power cut may undo it");
+      throw unfinished(what + ": the change has taken effect, but a power cut may undo it");
     }
   }
 
@@ -618,7 +625,7 @@ public final class Catalog {
     if (detached.holds(uuid) || databases.values().stream().anyMatch(d -> d.uuid().equals(uuid))) {
       throw EngineException.of(
           ErrorCode.DATABASE_ALREADY_EXISTS,
-          "create database %s: another database has UUID %s",
+          "create database %s: another database has UUID %s; name another UUID, or none",
           name,
           uuid);
     }
@@ -671,8 +678,8 @@ public final class Catalog {
       if (table.getKey().database().equals(Optional.of(name))) {
         throw EngineException.of(
             ErrorCode.DATABASE_NOT_EMPTY,
-            "drop database %s: %s is not supported here, %s, and would be lost; drop it in"
-                + " ClickHouse",
+            "drop database %s: Coppice does not support its table %s (%s), whose data would"
+                + " be lost; drop the database in ClickHouse",
             name,
             table.getValue().name(),
             table.getValue().reason());
@@ -1011,7 +1018,8 @@ public final class Catalog {
     files.forEach((path, content) -> changes.add(Journal.Change.write(path, content)));
     apply(changes);
     if (journal.progress().compareTo(Journal.Progress.CARRIED_OUT) < 0) {
-      throw unfinished("the change of parts is committed but not carried out");
+      throw unfinished(
+          "the change of parts is committed, but their directories are not yet renamed");
     }
   }
 

@@ -40,7 +40,7 @@ final class DetachedDatabases {
     if (databases.containsKey(name)) {
       throw EngineException.of(
           ErrorCode.ATOMIC_RENAME_FAIL,
-          "database %s is detached, and its file is still there; ATTACH DATABASE brings it back",
+          "database %s still exists, but is detached; ATTACH DATABASE brings it back",
           name);
     }
   }
@@ -58,23 +58,24 @@ final class DetachedDatabases {
     if (attach.engine().isEmpty() && known == null) {
       throw EngineException.of(
           ErrorCode.UNKNOWN_DATABASE_ENGINE,
-          "attach database %s: there is no detached database of this name; a new one needs UUID and"
-              + " ENGINE",
+          "attach database %s: there is no detached database of this name; to attach a"
+              + " database's existing files, give its UUID and ENGINE",
           attach.database());
     }
     if (attach.engine().isPresent()) {
       if (attach.uuid().isEmpty()) {
         throw EngineException.of(
             ErrorCode.INCORRECT_QUERY,
-            "attach database %s: with ENGINE it needs UUID; ATTACH DATABASE %s brings back a"
-                + " detached one",
+            "attach database %s: a statement with ENGINE must also give the UUID; to bring"
+                + " back a detached database, write only ATTACH DATABASE %s",
             attach.database(),
             attach.database());
       }
       if (known != null && !known.uuid().equals(UUID.fromString(attach.uuid().get()))) {
         throw EngineException.of(
             ErrorCode.INCORRECT_QUERY,
-            "attach database %s: UUID %s, the detached database has %s",
+            "attach database %s: the statement gives UUID %s, but the detached database has"
+                + " %s; leave the UUID out",
             attach.database(),
             attach.uuid().get(),
             known.uuid());

@@ -81,7 +81,8 @@ public record DiskList(List<String> policies, List<Listed> disks) {
   private static EngineException damaged(Disk table) {
     return EngineException.of(
         ErrorCode.UNKNOWN_FORMAT_VERSION,
-        "%s is not a list of disks in format version 1; it is written anew if you delete it",
+        "%s is damaged, or a newer release wrote it: expected a list of disks in format"
+            + " version 1. Use that release, or delete the file, which is then written anew",
         table.describe(FILE));
   }
 

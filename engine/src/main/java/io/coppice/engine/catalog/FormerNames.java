@@ -73,7 +73,9 @@ public record FormerNames(Optional<String> label, Map<TableName, List<TableName>
   private static EngineException damaged(String place) {
     return EngineException.of(
         ErrorCode.CORRUPTED_DATA,
-        "%s is not a list of names in format version 1; if it is deleted, the view keeps the tables that it names now",
+        "%s is damaged, or a newer release wrote it: expected a list of names in format"
+            + " version 1. Use that release, or delete the file; the view then uses the tables"
+            + " that it names now",
         place);
   }
 

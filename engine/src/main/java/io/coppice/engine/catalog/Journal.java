@@ -214,7 +214,8 @@ final class Journal {
     if (!others.containsKey(name) || !others.get(name).exists(DiskPath.parent(change.path()))) {
       throw EngineException.of(
           ErrorCode.UNKNOWN_DISK,
-          "%s has a change of %s on disk %s to finish; configure and mount that disk",
+          "%s records an interrupted change of %s on disk %s, which is not available;"
+              + " configure and mount that disk, and start again",
           disk.describe(FILE),
           change.path(),
           name);
@@ -432,7 +433,8 @@ final class Journal {
     EngineException unexpected(String expected) {
       return EngineException.of(
           ErrorCode.CANNOT_PARSE_INPUT_ASSERTION_FAILED,
-          "%s at %d: expected %s; it is written whole or not at all, so the disk has damaged it",
+          "the journal %s is damaged at byte %d: expected %s. A crash cannot cause this,"
+              + " so check the disk, and restore the directory from a backup",
           place,
           at,
           expected);

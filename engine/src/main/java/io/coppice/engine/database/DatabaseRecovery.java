@@ -99,7 +99,9 @@ public record DatabaseRecovery(Engine engine, TableRegistry registry, String dat
     if (strays.size() > all.size() * brokenRatio) {
       throw EngineException.of(
           ErrorCode.DATABASE_REPLICATION_FAILED,
-          "%d of the %d tables of database %s do not fit the definitions in ZooKeeper, more than max_broken_tables_ratio allows; the first is %s",
+          "%d of the %d tables of database %s differ from the definitions in ZooKeeper,"
+              + " more than max_broken_tables_ratio allows; the first is %s. Check the"
+              + " database's ZooKeeper path and replica name before you raise that setting",
           strays.size(),
           all.size(),
           database,

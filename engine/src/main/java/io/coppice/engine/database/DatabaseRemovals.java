@@ -142,7 +142,9 @@ public record DatabaseRemovals(EngineResources resources, TableRegistry registry
     for (TableEntry table : tables) {
       if (last && !allowsLoss && SharedTables.is(table.create())) {
         throw LastCopies.refusal(
-            "can't drop replica %s: it is the last of the database at %s, whose definitions would be deleted while table %s has its rows in the bucket. First add a replica with CREATE DATABASE, under another name and another macro {replica}"
+            ("can't drop replica %s: it is the last of the database at %s, so the definitions"
+                    + " would be deleted while table %s still has rows in the bucket. First add a"
+                    + " replica with CREATE DATABASE, under another name and another macro {replica}")
                 .formatted(name, nodes.root(), table.name().table()));
       }
       if (drop.withTables()) {

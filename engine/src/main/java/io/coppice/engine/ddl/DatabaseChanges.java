@@ -28,14 +28,14 @@ public record DatabaseChanges(
     if (!engine.matches("Atomic|Replicated")) {
       throw EngineException.of(
           ErrorCode.UNKNOWN_DATABASE_ENGINE,
-          "database %s: engine %s is not supported, only Atomic and Replicated",
+          "database %s: engine %s is not supported, only Atomic and Replicated; use one of these",
           create.database(),
           engine);
     }
     if (engine.equals("Atomic") && !create.settings().isEmpty()) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "database %s: engine Atomic takes no SETTINGS",
+          "database %s: engine Atomic takes no SETTINGS; leave them out",
           create.database());
     }
     if (create.attach()) {
@@ -89,7 +89,8 @@ public record DatabaseChanges(
           if (ifEmpty && (replicated || !dropped.isEmpty())) {
             throw EngineException.of(
                 ErrorCode.DATABASE_NOT_EMPTY,
-                "drop database %s: %s; DROP DATABASE and DROP SCHEMA … CASCADE drop it with its tables",
+                "drop database %s: %s; to drop it with its tables, use DROP SCHEMA … CASCADE or"
+                    + " DROP DATABASE",
                 name,
                 replicated
                     ? "its other replicas may have tables"
@@ -109,7 +110,8 @@ public record DatabaseChanges(
           if (catalog.requireDatabase(from).replicated()) {
             throw EngineException.of(
                 ErrorCode.NOT_IMPLEMENTED,
-                "can't rename the Replicated database %s: the definitions that its replicas share name it",
+                "can't rename the Replicated database %s: its name is part of the definitions"
+                    + " that its replicas share; create a new database, and copy the tables",
                 from);
           }
           if (catalog.database(to).isPresent()) {

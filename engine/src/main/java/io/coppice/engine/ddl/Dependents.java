@@ -337,7 +337,7 @@ public record Dependents(
       if (needed.contains(name)) {
         throw EngineException.of(
             ErrorCode.HAVE_DEPENDENT_OBJECTS,
-            "can't drop or rename %s: %s uses it",
+            "can't drop or rename %s: %s uses it; drop or change that first",
             name.text(),
             user);
       }
@@ -369,7 +369,7 @@ public record Dependents(
               .contains(table.name())) {
         throw EngineException.of(
             ErrorCode.ALTER_OF_COLUMN_IS_FORBIDDEN,
-            "table %s: %s: %s looks the column up; change that first",
+            "table %s: %s: %s reads the column in a lookup; change or drop that first",
             table.name().text(),
             command.text(),
             user.name().text());

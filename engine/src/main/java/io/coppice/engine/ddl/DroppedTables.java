@@ -122,8 +122,8 @@ final class DroppedTables {
                           () ->
                               EngineException.of(
                                   ErrorCode.UNKNOWN_TABLE,
-                                  "can't undrop %s: its data is not kept. DROP keeps it for 8"
-                                      + " minutes with %s = 0 and without SYNC",
+                                  "can't undrop %s: its data is not kept; restore it from a backup. DROP keeps the"
+                                      + " data for 8 minutes, and only with %s = 0 and without SYNC",
                                   name.text(),
                                   ChangeKeys
                                       .DATABASE_ATOMIC_WAIT_FOR_DROP_AND_DETACH_SYNCHRONOUSLY));

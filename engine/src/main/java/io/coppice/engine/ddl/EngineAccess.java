@@ -19,7 +19,9 @@ public final class EngineAccess {
         (what, change) -> {
           if (resources.config().readOnly()) {
             throw EngineException.of(
-                ErrorCode.READONLY, "can't %s: the engine was opened read-only", what);
+                ErrorCode.READONLY,
+                "can't %s: the engine was opened read-only; open it for writing",
+                what);
           }
           tables.lock().change(what, () -> change.run(tables.lock().get()::changeFiles));
         },

@@ -409,7 +409,9 @@ public final class LeavingReplicas implements KeptReplicas {
           && !check(one, false)) {
         throw EngineException.of(
             ErrorCode.REPLICA_ALREADY_EXISTS,
-            "can't create table %s: its replica of the dropped table %s is kept, because %s. Let them fetch, or drop the table there too. To give the rows up: %s",
+            "can't create table %s: it would reuse the replica of the dropped table %s,"
+                + " which is still kept because %s. Let the other replicas fetch its rows, or drop"
+                + " the table on them too. To give the rows up: %s",
             table.name().text(),
             one.entry.name().text(),
             one.reason,

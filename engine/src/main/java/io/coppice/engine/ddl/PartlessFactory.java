@@ -79,11 +79,13 @@ record PartlessFactory(Function<CreateTable, StorageFactory> factories) implemen
       throw dictionaryEngine(name);
     } else if (engine.name().endsWith("View")) {
       throw EngineException.of(
-          ErrorCode.INCORRECT_QUERY, "table %s: a view is made by CREATE VIEW", name.text());
+          ErrorCode.INCORRECT_QUERY,
+          "table %s: a view cannot be created with CREATE TABLE; use CREATE VIEW",
+          name.text());
     } else if (!engine.arguments().isEmpty()) {
       throw EngineException.of(
           ErrorCode.NUMBER_OF_ARGUMENTS_DOESNT_MATCH,
-          "table %s: engine %s takes no arguments",
+          "table %s: engine %s takes no arguments; leave them out",
           name.text(),
           engine.name());
     }
@@ -111,7 +113,8 @@ record PartlessFactory(Function<CreateTable, StorageFactory> factories) implemen
   private static EngineException dictionaryEngine(TableName name) {
     return EngineException.of(
         ErrorCode.NOT_IMPLEMENTED,
-        "table %s: engine Dictionary is not supported; a dictionary is read by its own name",
+        "table %s: engine Dictionary is not supported; use CREATE DICTIONARY, and query"
+            + " the dictionary by its own name",
         name.text());
   }
 
@@ -122,7 +125,7 @@ record PartlessFactory(Function<CreateTable, StorageFactory> factories) implemen
           && !(engine.equals(MEMORY) && KeptRowCount.isSetting(setting))) {
         throw EngineException.of(
             ErrorCode.NOT_IMPLEMENTED,
-            "table %s: the setting %s is not supported for engine %s",
+            "table %s: the setting %s is not supported for engine %s; leave it out",
             create.table(),
             setting,
             engine);
@@ -136,7 +139,10 @@ record PartlessFactory(Function<CreateTable, StorageFactory> factories) implemen
     CreateTable.Source.View view = create.view().orElseThrow();
     if (create.columns().isEmpty() && !ViewStorage.isParameterized(create)) {
       throw EngineException.of(
-          ErrorCode.INCORRECT_QUERY, "attach view %s: it needs its columns", name.text());
+          ErrorCode.INCORRECT_QUERY,
+          "attach view %s: the statement must list the view's columns; list them, or use"
+              + " CREATE VIEW",
+          name.text());
     }
     if (!view.hasInnerTable()) {
       DistributedFactory.refuseMergeTreeClauses(create);
@@ -148,7 +154,8 @@ record PartlessFactory(Function<CreateTable, StorageFactory> factories) implemen
     if (create.engine().filter(engine -> engine.name().equals(MERGE)).isPresent()) {
       throw EngineException.of(
           ErrorCode.QUERY_IS_NOT_SUPPORTED_IN_MATERIALIZED_VIEW,
-          "view %s: engine Merge takes no inserts",
+          "view %s: engine Merge takes no inserts, so it cannot store the view's rows;"
+              + " choose another engine",
           name.text());
     }
     Catalog catalog = context.catalog().get();

@@ -103,7 +103,8 @@ public record TableCreation(TableRegistry registry, WaitingRows waiting) {
       if (old.queues().stream().anyMatch(queue -> queue.broken().files() > 0)) {
         throw EngineException.of(
             ErrorCode.DISTRIBUTED_BROKEN_BATCH_FILES,
-            "can't replace %s while its spool has broken files; deliver them, or delete them with TRUNCATE",
+            "can't replace %s while its spool has undeliverable files in broken/; repair and"
+                + " resend them (see coppice spool list), or delete them with TRUNCATE",
             old.name().text());
       }
     }
@@ -340,7 +341,9 @@ public record TableCreation(TableRegistry registry, WaitingRows waiting) {
           && table.rowCount() > 0) {
         throw EngineException.of(
             ErrorCode.TABLE_ALREADY_EXISTS,
-            "table %s already has rows on other replicas, and may have those of %s, which is not replicated; create it without rows, and add what it lacks with INSERT SELECT",
+            "table %s already has rows on other replicas, and it is unknown whether they"
+                + " include those of the non-replicated table %s; create it without rows, and add"
+                + " the missing ones with INSERT SELECT",
             name.text(),
             table.name().text());
       }
@@ -357,7 +360,8 @@ public record TableCreation(TableRegistry registry, WaitingRows waiting) {
   /** CLONE AS: the new table gets hard links of the parts of another. */
   private void clone(CreateTable create, TableName from, Map<String, Literal> allowing) {
     if (create.attach()) {
-      throw new EngineException(ErrorCode.NOT_IMPLEMENTED, "ATTACH takes no CLONE AS; use CREATE");
+      throw new EngineException(
+          ErrorCode.NOT_IMPLEMENTED, "ATTACH cannot be combined with CLONE AS; use CREATE TABLE");
     }
     if (registry.find(create.name()).isPresent() && (create.ifNotExists() || !create.orReplace())) {
       registry.newTables().create(create, allowing); // refuses, unless it says IF NOT EXISTS
@@ -367,7 +371,8 @@ public record TableCreation(TableRegistry registry, WaitingRows waiting) {
         || create.engine().filter(own -> MergingKind.ofEngine(own.name()).isEmpty()).isPresent()) {
       throw EngineException.of(
           ErrorCode.SUPPORT_IS_DISABLED,
-          "CLONE AS %s: both tables must be of the MergeTree family",
+          "CLONE AS %s: both tables must be of the MergeTree family; use CREATE TABLE … AS"
+              + " SELECT instead",
           from.text());
     }
     FirstRows parts =

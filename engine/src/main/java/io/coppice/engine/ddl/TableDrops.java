@@ -46,7 +46,8 @@ public record TableDrops(
             if (ifEmpty && table != null && table.rowCount() > 0) {
               throw EngineException.of(
                   ErrorCode.TABLE_NOT_EMPTY,
-                  "table %s has %s and IF EMPTY was given",
+                  "table %s has %s and IF EMPTY was given, so nothing was changed; leave IF EMPTY"
+                      + " out to delete its rows",
                   name.text(),
                   table.contents());
             }

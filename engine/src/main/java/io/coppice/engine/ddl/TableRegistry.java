@@ -570,7 +570,9 @@ public final class TableRegistry implements Tables {
         && findAnywhere(table).filter(named -> named.uuid().equals(uuid)).isPresent()) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "insert into %s: its rows must also go into %s, a materialized view, which cannot run here; %s, or leave the view without them by materialized_views_ignore_errors = 1",
+          "insert into %s: its rows must also go into %s, a materialized view, which"
+              + " cannot run here; %s, or set materialized_views_ignore_errors = 1, with which"
+              + " the view misses these rows",
           table.text(),
           String.join(", ", views),
           this.views.runnable()
@@ -657,7 +659,9 @@ public final class TableRegistry implements Tables {
     if (!engine.name().equals(PartlessFactory.MEMORY)) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "temporary table %s: engine %s is not supported, only Memory, the Log engines, Set, MergeTree without TTL, and its Replacing, Summing, Aggregating and Coalescing kinds without TTL, partitions or is_deleted",
+          "temporary table %s: engine %s is not supported. Use Memory, a Log engine, Set,"
+              + " or MergeTree without TTL. Its Replacing, Summing, Aggregating and Coalescing"
+              + " kinds work without TTL, partitions and is_deleted",
           create.table(),
           engine.name());
     }

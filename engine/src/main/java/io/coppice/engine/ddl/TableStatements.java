@@ -45,7 +45,7 @@ public record TableStatements(
     if (!registry.hasParts(create)) {
       throw EngineException.of(
           ErrorCode.UNKNOWN_STORAGE,
-          "table %s would be no MergeTree table; create it with createStorage",
+          "table %s is not a MergeTree table, which this method needs; create it with createStorage",
           create.table());
     }
     return create(create, allowing);

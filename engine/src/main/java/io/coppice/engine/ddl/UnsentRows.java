@@ -41,7 +41,8 @@ record UnsentRows(EngineResources resources, TableRegistry registry) {
             .ifPresent(
                 why -> {
                   throw LastCopies.refusal(
-                      "table %s has %s. Deliver them, or delete them with TRUNCATE"
+                      ("table %s has %s. Deliver them with SYSTEM FLUSH DISTRIBUTED, or delete them"
+                              + " with TRUNCATE")
                           .formatted(table.name().text(), why));
                 });
       }

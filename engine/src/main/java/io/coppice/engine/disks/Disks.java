@@ -180,7 +180,8 @@ public final class Disks implements Closeable {
     if (next.disks().stream().noneMatch(disk -> identity(disk).equals(identity(open)))) {
       throw EngineException.of(
           ErrorCode.INVALID_CONFIG_PARAMETER,
-          "disk %s is open; to change or remove it needs a restart",
+          "disk %s is in use, and cannot be changed or removed while the server runs;"
+              + " restart the server to apply the change",
           open.name());
     }
   }
@@ -225,7 +226,7 @@ public final class Disks implements Closeable {
     if (!below.remote() || !below.base().equals(below.name())) {
       throw EngineException.of(
           ErrorCode.INVALID_CONFIG_PARAMETER,
-          "disk %s is a cache of %s, which is not an S3 disk",
+          "disk %s is a cache of %s, which is not an S3 disk; only an S3 disk can have a cache",
           cache.name(),
           below.name());
     }
@@ -247,7 +248,8 @@ public final class Disks implements Closeable {
       if (other != null) {
         throw EngineException.of(
             ErrorCode.INVALID_CONFIG_PARAMETER,
-            "storage policy %s has the disks %s and %s, which have the same files",
+            "storage policy %s has the disks %s and %s, which store the same files; keep"
+                + " only one of them in the policy",
             policy.name(),
             other,
             name);
@@ -256,7 +258,7 @@ public final class Disks implements Closeable {
     if (ofOneDisk(policy)) {
       throw EngineException.of(
           ErrorCode.INVALID_CONFIG_PARAMETER,
-          "the name of storage policy %s begins with %s, which is reserved",
+          "the name of storage policy %s begins with %s, which is reserved; choose another name",
           policy.name(),
           ONE_DISK);
     }
@@ -486,7 +488,8 @@ public final class Disks implements Closeable {
         && policy.disks().stream().anyMatch(name -> disk(name).remote())) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "table %s has %s = 1 and an S3 disk; zero-copy replication is not supported",
+          "table %s has %s = 1 and an S3 disk; zero-copy replication is not supported. Set"
+              + " it to 0, or use shared_storage",
           create.table(),
           TableKeys.ALLOW_REMOTE_FS_ZERO_COPY_REPLICATION);
     }

@@ -192,7 +192,8 @@ final class JoinedDirectory implements Disk {
       throw new FileSystemException(
           member.describe(part),
           kept.describe(part),
-          "the part has no second copy; two disks may be the same directory");
+          "the duplicate of the part was not deleted, because the other copy vanished with"
+              + " it; check that the two disks do not use the same directory");
     }
     shared.discarded.add(new Discarded(member, directory));
   }

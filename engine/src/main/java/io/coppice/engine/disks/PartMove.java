@@ -98,7 +98,8 @@ public final class PartMove {
         e.addSuppressed(again);
         throw new EngineException(
             ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION,
-            "part %s is whole, but a restart may find it on either disk: %s"
+            ("the move of part %s failed; the part is intact, but a restart may find it on"
+                    + " either disk: %s")
                 .formatted(name, IoFailures.describe(e)),
             e);
       }

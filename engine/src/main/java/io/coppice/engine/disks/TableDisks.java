@@ -218,7 +218,7 @@ public final class TableDisks {
     if (!DiskCheck.parts(directory).isEmpty()) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "can't change to %s: %s on disk %s has parts already",
+          "can't change to %s: %s on disk %s already has parts; move or delete that directory first",
           Disks.describe(next),
           directory.describe(""),
           added.name());

@@ -156,7 +156,8 @@ record DistributedDefinition(
         // Another column has taken the name, and would send rows to other shards.
         throw EngineException.of(
             ErrorCode.ALTER_OF_COLUMN_IS_FORBIDDEN,
-            "table %s: %s: the sharding key uses the column",
+            "table %s: %s: the sharding key uses the column; create the Distributed table"
+                + " anew with another key",
             create.table(),
             command.text());
       }

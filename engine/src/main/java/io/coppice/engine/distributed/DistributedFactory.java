@@ -44,8 +44,8 @@ public final class DistributedFactory implements StorageFactory {
     if (whole.columns().isEmpty()) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "table %s: taking the columns from a shard is not supported; list them, or write AS"
-              + " table",
+          "table %s: a Distributed table cannot get its columns from a shard; list the"
+              + " columns, or write AS and the name of a local table",
           name.text());
     }
     CreateTable complete =
@@ -86,8 +86,8 @@ public final class DistributedFactory implements StorageFactory {
         || create.columns().stream().anyMatch(column -> column.ttl().isPresent())) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "table %s: engine %s has no ORDER BY, PRIMARY KEY, PARTITION BY, SAMPLE BY, TTL, index or"
-              + " projection; they belong to a MergeTree table",
+          "table %s: engine %s has no ORDER BY, PRIMARY KEY, PARTITION BY, SAMPLE BY, TTL,"
+              + " index or projection; leave these clauses out, or use a MergeTree engine",
           create.table(),
           create.engineName());
     }
@@ -109,7 +109,10 @@ public final class DistributedFactory implements StorageFactory {
             .flatMap(shard -> shard.replicas().stream())
             .anyMatch(replica -> replica.local() && replica.defaultDatabase().isEmpty())) {
       throw EngineException.of(
-          ErrorCode.INFINITE_LOOP, "the Distributed table %s would point to itself", name.text());
+          ErrorCode.INFINITE_LOOP,
+          "the Distributed table %s would point to itself; name the table that holds the"
+              + " rows on each shard",
+          name.text());
     }
   }
 

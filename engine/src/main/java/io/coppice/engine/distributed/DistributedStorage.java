@@ -322,7 +322,10 @@ public final class DistributedStorage implements ManagedStorage, DistributedTabl
   private void requireWritable(String what) {
     if (config.readOnly()) {
       throw EngineException.of(
-          ErrorCode.READONLY, "can't %s %s: the engine was opened read-only", what, name().text());
+          ErrorCode.READONLY,
+          "can't %s %s: the engine was opened read-only; open it for writing",
+          what,
+          name().text());
     }
     if (retirement.isPresent()) {
       throw EngineException.of(
@@ -381,7 +384,8 @@ public final class DistributedStorage implements ManagedStorage, DistributedTabl
               ? new EngineException(ErrorCode.TABLE_NOT_EMPTY, e.getMessage(), e)
               : e)
           .within(
-              "can't %s %s while its spool has files; deliver them, or delete them with TRUNCATE"
+              ("can't %s %s while its spool has rows to send; deliver them with SYSTEM FLUSH"
+                      + " DISTRIBUTED, or delete them with TRUNCATE")
                   .formatted(statement, name().text()));
     }
   }
@@ -450,7 +454,8 @@ public final class DistributedStorage implements ManagedStorage, DistributedTabl
       if (repair.hasMissed(paths(brokenFiles()))) {
         throw new EngineException(
             ErrorCode.BAD_ARGUMENTS,
-            "more files have broken since brokenRows has read them; read them too");
+            "more spool files have become undeliverable since brokenRows read them, so"
+                + " nothing was dropped; read the broken rows again first");
       }
       for (Spool spool : spools) {
         spool.dropBrokenRows();

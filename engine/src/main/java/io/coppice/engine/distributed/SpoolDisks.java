@@ -34,7 +34,10 @@ record SpoolDisks(List<TableDisks.Member> all, List<Integer> preferred) {
         .map(disks::disk)
         .allMatch(StorageDisk::remote)) {
       throw EngineException.of(
-          ErrorCode.BAD_ARGUMENTS, "the storage policy %s has no local disk for a spool", policy);
+          ErrorCode.BAD_ARGUMENTS,
+          "the storage policy %s has no local disk for a spool; add a local disk to it, or"
+              + " choose another policy",
+          policy);
     }
   }
 

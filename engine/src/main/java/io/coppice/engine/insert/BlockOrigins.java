@@ -100,7 +100,9 @@ public final class BlockOrigins {
   private EngineException damaged() {
     return EngineException.of(
         ErrorCode.CORRUPTED_DATA,
-        "%s is not a list of origins in format version 1; if it is deleted, views get the rows of a repeated insert again",
+        "%s is damaged, or a newer release wrote it: expected a list of origins in"
+            + " format version 1. Use that release, or delete the file; views may then get the"
+            + " rows of a retried insert twice",
         table.directory().describe(FILE));
   }
 }

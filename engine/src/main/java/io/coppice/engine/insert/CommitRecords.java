@@ -161,8 +161,9 @@ public final class CommitRecords {
     if (abandoned.contains(file)) {
       throw EngineException.of(
           ErrorCode.UNKNOWN_STATUS_OF_INSERT,
-          "the disk failed a commit and its undoing. The rows are not visible; a restart commits"
-              + " them if it finds %s, which is deleted when the disk works again",
+          "the disk failed during a commit, and again while the commit was being undone."
+              + " The rows are not visible, but a restart commits them if it finds %s. Repair"
+              + " the disk, so that this file is deleted, before you retry",
           disk.describe(file));
     }
   }
@@ -352,7 +353,9 @@ public final class CommitRecords {
   private EngineException damaged(String path) {
     return EngineException.of(
         ErrorCode.CORRUPTED_DATA,
-        "%s is not a list of parts in format version 1 to 3; deleting it leaves its insert out of some tables",
+        "the commit record %s is damaged, or a newer release wrote it: expected a list"
+            + " of parts in format version 1 to 3. Use that release, or delete the file; some"
+            + " tables then lack the rows of its insert",
         disk.describe(path));
   }
 

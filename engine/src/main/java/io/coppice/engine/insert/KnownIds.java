@@ -202,7 +202,9 @@ public record KnownIds(
     if (members.stream().anyMatch(note -> note >> (PLACE_BITS + 1) > members.size())) {
       throw EngineException.of(
           ErrorCode.DUPLICATE_DATA_PART,
-          "the retry could lose or double rows: the table knows only some parts of an earlier attempt; look for the missing rows and insert only those, or store all rows again with deduplicate_insert = 'disable'");
+          "the retry could lose or double rows: the table recognizes only some parts of an"
+              + " earlier attempt. Look for the missing rows and insert only those. With"
+              + " deduplicate_insert = 'disable' all rows are stored again, which doubles some");
     }
   }
 

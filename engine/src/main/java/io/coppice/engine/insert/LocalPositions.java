@@ -297,7 +297,8 @@ public final class LocalPositions implements PositionStore {
     } catch (IOException | OutOfMemoryError again) {
       throw new EngineException(
           ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION,
-          "table %s: the disk failed a change of its producers and its undoing; a restart can find the change: %s"
+          ("table %s: the disk failed while producer positions were changed, and again"
+                  + " while the change was being undone, so the change may take effect after a restart: %s")
               .formatted(table.name().text(), IoFailures.describe(failure)),
           failure);
     }

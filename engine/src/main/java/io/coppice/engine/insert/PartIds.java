@@ -267,6 +267,7 @@ public record PartIds(
   public static EngineException overtaken() {
     return new EngineException(
         ErrorCode.UNKNOWN_STATUS_OF_INSERT,
-        "another insert has brought some of the same rows meanwhile; retry this one, which then adds the others");
+        "another insert has stored some of the same rows meanwhile; retry this insert,"
+            + " which then adds only the missing rows");
   }
 }

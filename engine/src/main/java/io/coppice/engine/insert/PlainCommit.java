@@ -157,7 +157,8 @@ public final class PlainCommit implements AutoCloseable {
       throw ofUpsert && e.code() == ErrorCode.VIOLATED_CONSTRAINT
           ? new EngineException(
               ErrorCode.SERIALIZATION_ERROR,
-              "another writer has stored a key that is new to the transaction; run it again")
+              "another writer has stored a primary key that this transaction also inserts; run"
+                  + " the transaction again")
           : e;
     }
   }
@@ -311,8 +312,9 @@ public final class PlainCommit implements AutoCloseable {
     if (directories.keySet().stream().anyMatch(name -> table.partSet().part(name).isPresent())) {
       throw EngineException.of(
           ErrorCode.UNKNOWN_STATUS_OF_INSERT,
-          "table %s: the disk failed a commit and its undoing. The new parts are not visible, and"
-              + " are deleted when the disk works again; a restart before that can find them",
+          "table %s: the disk failed during a commit, and again while the commit was being"
+              + " undone. The new parts are not visible, and are deleted when the disk works"
+              + " again. A restart before that can make them visible, so check the table before you retry",
           table.name().text());
     }
   }

@@ -285,7 +285,7 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
   public static AbstractMergeTreeStorage of(ManagedStorage storage) {
     return Tables.holder(storage)
         .table()
-        .orElseThrow(() -> storage.unsupported("this operation: it needs a MergeTree table"))
+        .orElseThrow(() -> storage.unsupported("this operation, which needs a MergeTree table"))
         .storage();
   }
 
@@ -517,7 +517,8 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
       if (merges.stopped()) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
-            "table %s: %s must wait for the commands ahead of it, but merges are stopped; run SYSTEM START MERGES",
+            "table %s: %s must wait for the earlier commands of the statement, but merges"
+                + " are stopped; run SYSTEM START MERGES",
             name().text(),
             rest.get(0).text());
       }
@@ -871,8 +872,8 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
     if (!kind.isInstance(to)) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "can't move a partition from %s to %s: only one is replicated; use ATTACH PARTITION FROM,"
-              + " then DROP PARTITION",
+          "can't move a partition from %s to %s: only one of the tables is replicated; use"
+              + " ATTACH PARTITION FROM, then DROP PARTITION",
           name().text(),
           to.name().text());
     }
@@ -958,7 +959,8 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
     if (!declared.all().isEmpty() && mode.apply(declared) == DeclaredProjections.Mode.THROW) {
       throw EngineException.of(
           ErrorCode.SUPPORT_IS_DISABLED,
-          "%s: table %s has projections; set its setting %s to 'rebuild' or 'drop'",
+          "%s: table %s has projections, which would become outdated; set its setting %s"
+              + " to 'rebuild' or 'drop'",
           what,
           name().text(),
           setting);

@@ -304,7 +304,8 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
       if (obstacle.isPresent()) {
         throw EngineException.of(
             ErrorCode.ABORTED,
-            "can't delete from %s before its ignored rows are merged away: %s",
+            "can't delete from %s until a merge has removed the duplicate rows that its"
+                + " engine ignores: %s",
             name().text(),
             obstacle.get());
       }
@@ -629,7 +630,8 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
     } else {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "%s is for replicated tables, and %s is not replicated",
+          "%s is for replicated tables, and %s is not replicated; leave the command out,"
+              + " or use a replicated table",
           command.text(),
           name().text());
     }

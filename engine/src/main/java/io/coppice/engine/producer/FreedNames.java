@@ -155,7 +155,9 @@ public final class FreedNames {
     if (!head.lookingAt()) {
       throw EngineException.of(
           ErrorCode.CORRUPTED_DATA,
-          "%s does not have a former table's producers in format version 1; delete it, and state their positions with SYSTEM SET PRODUCER",
+          "%s is damaged, or a newer release wrote it: expected the producers of a former"
+              + " table in format version 1. Use that release, or delete the file and state the"
+              + " positions with SYSTEM SET PRODUCER",
           disk.describe(path));
     }
     return new Stored(

@@ -257,7 +257,7 @@ public final class PositionHandOver {
                 () ->
                     EngineException.of(
                         ErrorCode.BAD_ARGUMENTS,
-                        "table %s is not replicated",
+                        "table %s is not replicated, and this statement needs a replicated table",
                         table.name().text()));
     Replication.Place from = table.context().resources().replication().orElseThrow().place(path);
     Coordinator session = from.ensemble().session();
@@ -307,7 +307,11 @@ public final class PositionHandOver {
               if (!conflicts.isEmpty()) {
                 throw EngineException.of(
                     ErrorCode.BAD_ARGUMENTS,
-                    "can't copy the producers to %s: it has producers of its own with the names %s, and would leave out the rows of the others as repeats. Let those go on under new names, and forget the old ones at their source with SYSTEM DROP PRODUCER. If a name means one producer, state its position in both tables with SYSTEM SET PRODUCER",
+                    "can't copy the producers to %s: it already has producers with the names %s, so"
+                        + " it would drop rows of the copied ones as duplicates. Continue the copied"
+                        + " producers under new names, and remove the old names at their source with"
+                        + " SYSTEM DROP PRODUCER. If a name means the same producer in both tables, state"
+                        + " its position in both with SYSTEM SET PRODUCER",
                     table.name().text(),
                     conflicts);
               }

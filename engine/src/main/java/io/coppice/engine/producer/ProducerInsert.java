@@ -79,7 +79,8 @@ public final class ProducerInsert implements StorageInsert {
     if (settings.withoutViews() && tree.positions().isEmpty()) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "a producer of %s cannot ignore the errors of its views: only their targets have marks",
+          "a producer that writes to %s cannot ignore the errors of its views, because"
+              + " only the views' targets store its position; set materialized_views_ignore_errors = 0",
           tree.table().name().text());
     }
     tree.tops().forEach(top -> AbstractMergeTreeStorage.of(top.table()).inserts().admit(settings));
@@ -94,7 +95,9 @@ public final class ProducerInsert implements StorageInsert {
           new ProducerState(route, tree, ProducerSequence.of(producer, 0, 0), true);
       if (state.epoch() == Long.MAX_VALUE) {
         throw EngineException.of(
-            ErrorCode.LIMIT_EXCEEDED, "producer '%s' has the highest epoch already", producer);
+            ErrorCode.LIMIT_EXCEEDED,
+            "producer '%s' has the highest epoch already; continue under another name",
+            producer);
       }
       long epoch = Math.max(1, state.epoch() + 1);
       try {
@@ -284,7 +287,8 @@ public final class ProducerInsert implements StorageInsert {
   public StorageInsert withToken(String text) {
     throw new EngineException(
         ErrorCode.BAD_ARGUMENTS,
-        "a producer's rows are known by their sequence numbers; leave out the deduplication token");
+        "a producer's rows are deduplicated by their sequence numbers, so the insert"
+            + " cannot also have a token; leave out insert_deduplication_token");
   }
 
   /** The sequence numbers count in any case. */

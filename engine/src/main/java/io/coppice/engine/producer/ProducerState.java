@@ -53,7 +53,9 @@ public final class ProducerState {
       Optional<Position> unknown = valid(node).filter(position -> !position.isKnown());
       if (unknown.isPresent()) {
         throw unknown(
-            "it is unknown which of its rows " + node.table().name().text() + " has",
+            "it is unknown which of the producer's rows table "
+                + node.table().name().text()
+                + " has",
             unknown.get());
       }
     }
@@ -61,7 +63,8 @@ public final class ProducerState {
     for (Position position : keys.doubtful()) {
       if (position.sequence() != sequence.first()) {
         throw unknown(
-            "a mark that an earlier release has written for a former view may be its own or another table's",
+            "a position that an earlier release wrote for a former view may belong to this"
+                + " table or to another",
             position);
       }
     }
@@ -137,14 +140,16 @@ public final class ProducerState {
     if (epoch() > sequence.epoch()) {
       throw error(
           ErrorCode.INVALID_TRANSACTION,
-          "the epoch %s is fenced by the epoch %s; this writer must stop"
+          ("this writer's epoch %s is fenced by the epoch %s of a newer writer"
+                  + " with the same name; this writer must stop")
               .formatted(sequence.epoch(), epoch()));
     }
     requireNoRowsSkipped();
     if (sequence.first() > from()) {
       throw error(
           ErrorCode.ARGUMENT_OUT_OF_BOUND,
-          "the insert continues at %s, and %s lacks the rows from %s on; send those first"
+          ("the insert begins at sequence number %s, and %s lacks the rows from %s on; send"
+                  + " those first")
               .formatted(sequence.first(), last().table().name().text(), from()));
     }
   }
@@ -156,7 +161,8 @@ public final class ProducerState {
     if (started().isEmpty() && sequence.first() > latest) {
       throw error(
           ErrorCode.ARGUMENT_OUT_OF_BOUND,
-          "the insert continues at %s, and %s no longer has the rows from %s on; send those first"
+          ("the insert begins at sequence number %s, and %s no longer has the rows from %s"
+                  + " on; send those first")
               .formatted(sequence.first(), last().table().name().text(), latest));
     }
   }
@@ -172,7 +178,8 @@ public final class ProducerState {
     if (number < first()) {
       throw error(
           ErrorCode.ARGUMENT_OUT_OF_BOUND,
-          "the row %s comes before %s, where this producer began; send it under another name"
+          ("sequence number %s is before %s, where this producer began; send such rows"
+                  + " under another producer name")
               .formatted(number, first()));
     }
   }

@@ -136,7 +136,7 @@ public record ProducerTree(
   private EngineException refusal(String why) {
     return EngineException.of(
         ErrorCode.NOT_IMPLEMENTED,
-        "%s takes no inserts of producers: %s",
+        "%s does not accept inserts from a producer: %s",
         table.name().text(),
         why);
   }

@@ -50,7 +50,10 @@ final class SequenceNumbers {
     this.next = sequence.first();
     for (String name : sequence.column().stream().toList()) {
       if (table.column(name).filter(column -> column.type().bare().isNativeInteger()).isEmpty()) {
-        throw wrong("the table has no column " + name + " of integers up to 64 bits");
+        throw wrong(
+            "the table has no integer column "
+                + name
+                + " of up to 64 bits to hold the sequence numbers");
       }
     }
   }
@@ -65,7 +68,8 @@ final class SequenceNumbers {
     int rows = batch.getRowCount();
     if (sequence.column().isEmpty()) {
       if (next > Long.MAX_VALUE - rows) {
-        throw wrong("its sequence numbers pass 2^63 - 2");
+        throw wrong(
+            "the sequence numbers would exceed 2^63 - 2; continue under another producer name");
       }
       next += rows;
       return new OfBatch(next - rows, new long[0], rows);

@@ -146,7 +146,9 @@ public final class Redo {
     if (!logged.mayBeTorn() && !logged.files().isCopiedTo(disk.within(path))) {
       throw EngineException.of(
           ErrorCode.CORRUPTED_DATA,
-          "%s differs from the part of that name in the redo log; another program may have written it after a crash. Move it to detached/, open the directory, and attach it",
+          "%s differs from the part of that name in the redo log; another program may have"
+              + " written it after a crash. Move the part to detached/, open the data directory,"
+              + " and attach the part",
           disk.describe(path));
     }
     return State.DOUBTFUL;
@@ -480,7 +482,9 @@ public final class Redo {
       failure.addSuppressed(e);
       throw new EngineException(
           ErrorCode.UNKNOWN_STATUS_OF_INSERT,
-          "the disk failed a commit and its undoing. The new parts are not visible, and are deleted when the disk works again; a restart before that can find them: "
+          "the disk failed during a commit, and again while the commit was being undone."
+              + " The new parts are not visible, and are deleted when the disk works again. A"
+              + " restart before that can make them visible, so check the table before you retry: "
               + IoFailures.describe(failure),
           failure);
     }

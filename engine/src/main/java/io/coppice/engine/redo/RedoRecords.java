@@ -161,7 +161,8 @@ public final class RedoRecords {
       throw head.matches("(?s)coppice redo [0-9]+\n.*")
           ? EngineException.of(
               ErrorCode.UNKNOWN_FORMAT_VERSION,
-              "%s was written by a later Coppice; open the directory once with that release, and close it",
+              "the redo log %s was written by a later Coppice; open the data directory once"
+                  + " with that release and close it cleanly, which empties the log",
               place)
           : damaged(place, 0);
     }
@@ -223,7 +224,9 @@ public final class RedoRecords {
   private static EngineException damaged(String place, int offset) {
     return EngineException.of(
         ErrorCode.CORRUPTED_DATA,
-        "the redo log %s is damaged at byte %d, where it has acknowledged commits. Restore a backup. To give up the commits from there on, cut the file to that size, or delete it if that is less than %d",
+        "the redo log %s is damaged at byte %d, and acknowledged commits follow that"
+            + " point. Restore a backup. To give up the commits from there on, cut the file to"
+            + " that size, or delete it if that is less than %d",
         place,
         offset,
         HEAD.length + HEADER_BYTES);

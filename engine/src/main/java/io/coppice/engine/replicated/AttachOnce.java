@@ -128,7 +128,9 @@ final class AttachOnce {
   private EngineException incomplete(ErrorCode code, String outcome, DetachRecord.Gap gap) {
     return replica.error(
         code,
-        "%s: this replica lacked %d of the parts at their DETACH, such as %s. Run the statement on replica %s, or attach only the parts that are here with %s = 1",
+        "%s: this replica did not have %d of the parts when they were detached, such as"
+            + " %s. Run the statement on replica %s, or set %s = 1 to attach only the parts"
+            + " that are here, without the other rows",
         outcome,
         gap.parts().size(),
         gap.parts().get(0),
@@ -165,7 +167,8 @@ final class AttachOnce {
       if (!PartHeader.of(table.directory().within(part.directory())).sameData(part.header())) {
         throw replica.error(
             ErrorCode.UNFINISHED,
-            "it was altered meanwhile; repeat the statement for the parts that are still detached");
+            "the table was altered meanwhile; repeat the statement for the parts that are"
+                + " still detached");
       }
     }
     return false;
@@ -206,7 +209,8 @@ final class AttachOnce {
     if (!refusals.isEmpty()) {
       throw replica.error(
           ErrorCode.DUPLICATE_DATA_PART,
-          "%d of the parts could double rows, and stay detached: %s. Compare the rows and use DROP DETACHED PART, or attach all the same with %s = 1",
+          "%d of the parts could double rows, and stay detached: %s. Compare the rows and"
+              + " use DROP DETACHED PART, or set %s = 1 to attach them anyway, which can double rows",
           refusals.size(),
           refusals.values().iterator().next(),
           ChangeKeys.COPPICE_ALLOW_ROW_LOSS);

@@ -376,7 +376,7 @@ final class ReplicaStore implements LocalTable {
             () ->
                 EngineException.of(
                     ErrorCode.NO_SUCH_DATA_PART,
-                    "table %s: one of %s is not active any more",
+                    "table %s: one of the source parts %s was replaced or dropped meanwhile",
                     table.name().text(),
                     sources));
   }
@@ -654,7 +654,7 @@ final class ReplicaStore implements LocalTable {
     if (bytes > free && !kind.forTtl()) {
       throw EngineException.of(
           ErrorCode.NOT_ENOUGH_SPACE,
-          "table %s: part %s may take %d bytes, %d are free",
+          "table %s: part %s may need %d bytes, but only %d are free; free some disk space",
           table.name().text(),
           result,
           bytes,
@@ -743,7 +743,8 @@ final class ReplicaStore implements LocalTable {
           && table.definition().column(name).isPresent()) {
         throw EngineException.of(
             ErrorCode.ABORTED,
-            "table %s: column %s was replaced by another of that name, which the insert did not know; send it again",
+            "table %s: column %s was dropped and added again while the insert ran; send the"
+                + " insert again",
             table.name().text(),
             name);
       }
@@ -864,7 +865,7 @@ final class ReplicaStore implements LocalTable {
                       () -> {}))) {
         throw EngineException.of(
             ErrorCode.PART_IS_TEMPORARILY_LOCKED,
-            "part %s has an ALTER pending, and is being read; try again",
+            "part %s must still be changed by an ALTER, but a query is reading it; try again",
             part.name());
       }
     }

@@ -179,13 +179,16 @@ public final class ReplicatedPartitions {
               .or(() -> clash(source));
     } catch (EngineException e) {
       throw e.within(
-          "can't compare the table with %s; %s = 1 fetches without that"
+          ("can't compare this table's definition with that of %s; check the path. With %s"
+                  + " = 1 the parts are fetched unchecked, and queries can miss rows if the keys differ")
               .formatted(path, ChangeKeys.COPPICE_ALLOW_ROW_LOSS));
     }
     if (different.isPresent()) {
       throw replica.error(
           ErrorCode.BAD_ARGUMENTS,
-          "can't fetch from %s, which has a different %s; fetch into a table that is defined like it and use INSERT SELECT, or set %s = 1",
+          "can't fetch from %s, which has a different %s; fetch into a table that is"
+              + " defined like it and use INSERT SELECT, or set %s = 1 to fetch anyway, after"
+              + " which queries can miss rows",
           path,
           different.get(),
           ChangeKeys.COPPICE_ALLOW_ROW_LOSS);
@@ -282,7 +285,8 @@ public final class ReplicatedPartitions {
     NewPart part = taken(directory, like, false);
     if (store.history().version() != schemaVersion) {
       throw replica.error(
-          ErrorCode.CANNOT_RESTORE_TABLE, "it was altered during its RESTORE, which is unfinished");
+          ErrorCode.CANNOT_RESTORE_TABLE,
+          "the table was altered during its RESTORE, which is unfinished; run the RESTORE again");
     }
     store
         .commitOf(begun, ReplicatedInsert.DEFAULT)
@@ -463,7 +467,9 @@ public final class ReplicatedPartitions {
             "delete detached/" + detached, () -> table.partSet().dropDetached(detached))) {
       throw replica.error(
           ErrorCode.UNFINISHED,
-          "detached/%s is attached, but the disk does not let it be deleted; drop it, then repeat the statement for the parts that are still detached",
+          "detached/%s was attached, but its directory could not be deleted; remove it"
+              + " with DROP DETACHED PART, then repeat the statement for the parts that are"
+              + " still detached",
           detached);
     }
   }
@@ -535,7 +541,9 @@ public final class ReplicatedPartitions {
     Replication.Place to = replication.place(command.path());
     if (!to.ensemble().equals(replica.ensemble())) {
       throw replica.error(
-          ErrorCode.NOT_IMPLEMENTED, "can't move a partition to a shard in another ZooKeeper");
+          ErrorCode.NOT_IMPLEMENTED,
+          "can't move a partition to a shard in another ZooKeeper; copy the rows with"
+              + " INSERT SELECT instead");
     }
     ShardMove move = protocol.shardMove(id, to.paths(), awaited);
     if (dryRun) {

@@ -1066,7 +1066,8 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
       if (exposed && early.isPresent()) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
-            "%s could expire rows before mutation %s has changed them; wait for it",
+            "%s could expire rows before mutation %s has changed them; wait until"
+                + " system.mutations shows that it is done",
             early.get().text(),
             next.getKey());
       }
@@ -1161,7 +1162,9 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
         && otherReplicas() > 0) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "a running insert of another replica may lack column %s, whose default would be missing or not constant; pause the inserts and set %s = 1",
+          "an insert that is running on another replica may not know column %s, and its"
+              + " rows would get a missing or non-constant default; pause the inserts on all"
+              + " replicas, and then run the statement with %s = 1",
           column.name(),
           ChangeKeys.COPPICE_ALLOW_VALUE_LOSS);
     }
@@ -1185,7 +1188,8 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
       throw e.code() == ErrorCode.TIMEOUT_EXCEEDED
           ? e.within(
               "can't check the values of parts that this replica lacks; run SYSTEM SYNC REPLICA first, or set "
-                  + forcing)
+                  + forcing
+                  + " to skip the check, which can lose values")
           : e;
     }
   }
@@ -1200,8 +1204,9 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
     if (commands.stream().anyMatch(MutationSettings::needsCoppice) && !replica.allCurrent()) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "table %s has replicas that would compute this mutation otherwise; leave out"
-              + " session_timezone and the settings of conversions, or give the JSON as text",
+          "table %s has replicas of ClickHouse or an earlier release, which would compute"
+              + " other values for this mutation; leave out session_timezone and settings that"
+              + " change conversions, or give the JSON as text",
           name().text());
     }
     Awaited awaited = awaited(settings, sync);

@@ -32,7 +32,8 @@ final class ShardMoveRules {
     String name = table.name().text();
     if (move.partition() instanceof PartitionId.Part) {
       throw new EngineException(
-          ErrorCode.NOT_IMPLEMENTED, "MOVE PART TO SHARD is not supported; move its partition");
+          ErrorCode.NOT_IMPLEMENTED,
+          "MOVE PART TO SHARD is not supported; use MOVE PARTITION TO SHARD");
     }
     MergingKind kind = table.definition().kind();
     if (kind != MergingKind.PLAIN) {
@@ -54,7 +55,9 @@ final class ShardMoveRules {
     if (!columns.isEmpty() && over.remoteTable().in(table.database().orElseThrow()).equals(table)) {
       throw EngineException.of(
           ErrorCode.SUPPORT_IS_DISABLED,
-          "can't move rows of %s to another shard: %s places them by the sharding key %s, so queries that skip shards or join within a shard would miss moved rows. If there are none, set %s = 1",
+          "can't move rows of %s to another shard: %s places them by the sharding key %s,"
+              + " so queries that skip shards or join within a shard would miss moved rows. If"
+              + " you run no such queries, set %s = 1",
           table.text(),
           over.name().text(),
           over.shardingKey().map(Expression::text).orElseThrow(),

@@ -116,7 +116,9 @@ public final class SharedDrops {
             .disk(lines.get(1))
             .objects()
             .orElseThrow(
-                () -> EngineException.of(ErrorCode.UNKNOWN_DISK, "%s is no S3 disk", lines.get(1)));
+                () ->
+                    EngineException.of(
+                        ErrorCode.UNKNOWN_DISK, "%s is not an S3 disk", lines.get(1)));
     Replication.Place place = resources.replication().orElseThrow().place(lines.get(2));
     if (DroppedObjects.delete(
         place.ensemble().session(), place.paths().shared(), objects.store())) {

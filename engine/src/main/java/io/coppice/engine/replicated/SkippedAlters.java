@@ -102,11 +102,15 @@ public final class SkippedAlters {
     List<String> lines = ENTRY.matcher(text).replaceFirst("").lines().toList();
     if (lines.indexOf(HEAD) != 0) {
       throw EngineException.of(
-          ErrorCode.UNKNOWN_FORMAT_VERSION, "%s does not begin with '%s'", source, HEAD);
+          ErrorCode.UNKNOWN_FORMAT_VERSION,
+          "%s is damaged, or a newer release wrote it: it does not begin with '%s'",
+          source,
+          HEAD);
     }
     Matcher last = ENTRY.matcher(text);
     if (!last.find()) {
-      throw EngineException.of(ErrorCode.INCORRECT_DATA, "%s does not end with an entry", source);
+      throw EngineException.of(
+          ErrorCode.INCORRECT_DATA, "%s is damaged: its last entry is incomplete", source);
     }
     return new Notes(
         lines.stream().skip(1).findFirst().map(FileNames::unescape).map(Parser::createTable),
@@ -359,7 +363,9 @@ public final class SkippedAlters {
         : Optional.of(
             EngineException.of(
                 ErrorCode.QUERY_IS_PROHIBITED,
-                "this shard of table %s has skipped an ALTER of %s. Repeat or undo all skipped changes in one ALTER, or send this statement to a shard that has run them",
+                "this shard of table %s has skipped an ALTER of %s, which failed here, so its"
+                    + " definition differs from that of other shards. Repeat or undo all skipped"
+                    + " changes in one ALTER, or send this statement to a shard that has run them",
                 table.name().text(),
                 String.join(", ", left)));
   }
@@ -407,7 +413,10 @@ public final class SkippedAlters {
           && ownType(name).map(own -> ValueLoss.isPossible(type.get(), own)).orElse(true)) {
         throw EngineException.of(
             ErrorCode.TABLE_IS_READ_ONLY,
-            "table %s could cut new values, because its shard has skipped the ALTER that gives column %s the type %s. Remove the cause and repeat the ALTER, or undo it, with IF EXISTS or IF NOT EXISTS where needed",
+            "inserts into table %s are refused: the ALTER that gives column %s the type %s"
+                + " failed on this shard and was skipped, so new values could be cut. Fix what"
+                + " made it fail, and repeat the ALTER or undo it, with IF EXISTS or IF NOT EXISTS"
+                + " where needed",
             table.name().text(),
             name,
             type.get().text());
@@ -417,7 +426,9 @@ public final class SkippedAlters {
     if (misplaced.isPresent()) {
       throw EngineException.of(
           ErrorCode.TABLE_IS_READ_ONLY,
-          "table %s could swap new values, because column %s has another position on other shards since a skipped ALTER. Give it one position with MODIFY COLUMN and FIRST or AFTER",
+          "inserts into table %s are refused: since a skipped ALTER, column %s has another"
+              + " position than on other shards, so values could land in the wrong columns. Give"
+              + " it the same position everywhere with MODIFY COLUMN and FIRST or AFTER",
           table.name().text(),
           misplaced.get());
     }
@@ -431,7 +442,9 @@ public final class SkippedAlters {
     if (!rules.isEmpty()) {
       throw EngineException.of(
           ErrorCode.TABLE_IS_READ_ONLY,
-          "table %s could store other rows than other shards, because its shard has skipped an ALTER of %s. Remove the cause and repeat the ALTER, or undo it, with IF EXISTS or IF NOT EXISTS where needed",
+          "inserts into table %s are refused: an ALTER of %s failed on this shard and was"
+              + " skipped, so it could store other rows than the other shards. Fix what made it"
+              + " fail, and repeat the ALTER or undo it, with IF EXISTS or IF NOT EXISTS where needed",
           table.name().text(),
           String.join(", ", rules));
     }

@@ -136,7 +136,8 @@ public final class DiskSpace {
       if (borrowers.get() > 0 && !hasRoom(2L * RESERVE_BYTES)) {
         throw EngineException.of(
             ErrorCode.NOT_ENOUGH_SPACE,
-            "can't insert into %s: the disk is full, and a statement is freeing space",
+            "can't insert into %s: the disk is full, and a statement is freeing space; try"
+                + " again when it has finished",
             table.text());
       }
     } catch (IOException e) {

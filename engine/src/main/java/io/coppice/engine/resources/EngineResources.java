@@ -440,7 +440,9 @@ public final class EngineResources {
   public void refuseIfReadOnly(String what) {
     if (config.readOnly()) {
       throw EngineException.of(
-          ErrorCode.READONLY, "can't %s: the engine was opened read-only", what);
+          ErrorCode.READONLY,
+          "can't %s: the engine was opened read-only; open it for writing",
+          what);
     }
   }
 
@@ -449,8 +451,8 @@ public final class EngineResources {
         () ->
             EngineException.of(
                 ErrorCode.NO_ZOOKEEPER,
-                "can't %s: the engine has no ZooKeeper; give it one by"
-                    + " EngineConfig.withReplication, or --zookeeper",
+                "can't %s: the engine has no ZooKeeper; configure one with"
+                    + " EngineConfig.withReplication or --zookeeper",
                 what));
   }
 

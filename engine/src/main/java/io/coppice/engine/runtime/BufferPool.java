@@ -93,7 +93,10 @@ public final class BufferPool implements AllocationManager.Factory, AutoCloseabl
       }
       throw new AssertionError("Arrow's RootAllocator takes no configuration");
     } catch (ReflectiveOperationException e) {
-      throw new LinkageError("Arrow's RootAllocator is made in another way now", e);
+      throw new LinkageError(
+          "this version of Apache Arrow is not supported, because its RootAllocator has"
+              + " changed; use the version that Coppice depends on",
+          e);
     }
   }
 

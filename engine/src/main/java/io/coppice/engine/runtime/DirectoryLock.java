@@ -44,7 +44,7 @@ public final class DirectoryLock implements AutoCloseable {
             owner ->
                 EngineException.of(
                     ErrorCode.ABORTED,
-                    "%s is open for writing by %s; close that one, or open this one read-only",
+                    "%s is open for writing by %s; close that engine first, or open the directory read-only",
                     directory,
                     owner)));
   }

@@ -54,7 +54,7 @@ final class BackupCatalog extends ScanCatalog {
     if (!shards.contains(wanted)) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "backup %s has the shards %s; name one of them",
+          "backup %s has the shards %s; say which one to read",
           location,
           shards.isEmpty() ? List.of(1) : shards);
     }

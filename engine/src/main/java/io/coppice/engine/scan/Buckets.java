@@ -52,7 +52,8 @@ final class Buckets {
       if (store == null) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
-            "part %s is in the bucket %s, and a serialized split has no keys; give them with Split.withBuckets, which has %s",
+            "part %s is in the bucket %s, and a serialized split carries no credentials;"
+                + " pass them with Split.withBuckets, which has so far got %s",
             group.getValue().get(0),
             group.getKey(),
             buckets);

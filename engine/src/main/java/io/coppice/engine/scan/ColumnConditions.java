@@ -265,7 +265,7 @@ final class ColumnConditions {
   private EngineException mismatch(Object value) {
     return EngineException.of(
         ErrorCode.TYPE_MISMATCH,
-        "a filter can't compare column %s of type %s with a %s",
+        "a filter can't compare column %s of type %s with a %s; give a value of the column's type",
         column.text(),
         declared.text(),
         value.getClass().getSimpleName());

@@ -57,7 +57,10 @@ final class DirectoryCatalog extends ScanCatalog {
   private Catalog catalog(Disk definitions) throws IOException {
     if (!Files.isDirectory(root.resolve("metadata"))) {
       throw EngineException.of(
-          ErrorCode.FILE_DOESNT_EXIST, "%s is not a data directory: it has no metadata/", root);
+          ErrorCode.FILE_DOESNT_EXIST,
+          "%s is not a data directory: it has no metadata/; name the directory that the"
+              + " engine was opened with",
+          root);
     }
     for (int attempt = 1; ; attempt++) {
       try {
@@ -264,7 +267,9 @@ final class DirectoryCatalog extends ScanCatalog {
   private static EngineException behind(TableName name) {
     return EngineException.of(
         ErrorCode.ALL_REPLICAS_ARE_STALE,
-        "can't read table %s from its directory: the replica is catching up, and may have only a part of a transaction; wait with SYSTEM SYNC REPLICA, or query it with %s = 1",
+        "can't read table %s from its directory: the replica is catching up, and may"
+            + " have only a part of a transaction; wait with SYSTEM SYNC REPLICA, or query it"
+            + " with %s = 1, which can show an incomplete transaction",
         name.text(),
         ChangeKeys.COPPICE_ALLOW_PARTIAL_TRANSACTIONS);
   }

@@ -53,7 +53,8 @@ record ListedTable(
     if (RestorePhase.read(directory).hidesRows()) {
       throw EngineException.of(
           ErrorCode.TABLE_IS_READ_ONLY,
-          "can't read table %s: SYSTEM RESTORE REPLICA is unfinished, so rows are missing",
+          "can't read table %s: SYSTEM RESTORE REPLICA is unfinished, so rows are missing;"
+              + " wait until it has finished",
           table.create().name().text());
     }
     ReplicaSchema schema =

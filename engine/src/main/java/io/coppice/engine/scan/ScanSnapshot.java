@@ -64,7 +64,8 @@ public final class ScanSnapshot implements AutoCloseable {
     if (fixed == null) {
       throw EngineException.of(
           ErrorCode.UNKNOWN_TABLE,
-          "the snapshot has no table %s; it was taken of %s",
+          "the snapshot has no table %s; it was taken of %s, so take a snapshot that"
+              + " includes this table",
           name.text(),
           tables.keySet().stream().map(TableName::text).sorted().toList());
     }

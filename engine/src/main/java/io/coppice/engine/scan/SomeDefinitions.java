@@ -26,7 +26,7 @@ record SomeDefinitions(Disk disk, Set<String> files) implements Disk {
   }
 
   private static UnsupportedOperationException readOnly() {
-    return new UnsupportedOperationException("a scan changes no definition");
+    return new UnsupportedOperationException("a scan is read-only, and cannot change a definition");
   }
 
   @Override

@@ -226,7 +226,8 @@ public final class Split implements Serializable {
   private EngineException gone(String path) {
     return EngineException.of(
         ErrorCode.NO_SUCH_DATA_PART,
-        "can't read a split of %s: %s is gone or was replaced; keep the plan open until its splits are read, and give every reader the files under that path",
+        "can't read a split of %s: %s is gone or was replaced; keep the plan open until"
+            + " its splits are read, and make the files available to every reader under that path",
         spec.table().create().name().text(),
         path);
   }
@@ -241,7 +242,8 @@ public final class Split implements Serializable {
   }
 
   private void readObject(ObjectInputStream in) throws InvalidObjectException {
-    throw new InvalidObjectException("a split is serialized as its bytes");
+    throw new InvalidObjectException(
+        "a Split cannot be deserialized field by field; use Split.toBytes and Split.fromBytes");
   }
 
   private static final class Serialized implements Serializable {

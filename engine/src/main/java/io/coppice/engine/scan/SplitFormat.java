@@ -64,7 +64,7 @@ final class SplitFormat {
           "can't serialize the %s: %s; read it in this process",
           split,
           split.location.isEmpty()
-              ? "its engine has no path, or a part is on a disk that is no directory"
+              ? "its engine has no data directory, or a part is on a disk that is not a local directory"
               : "FINAL of a GraphiteMergeTree needs the engine's rollup rules");
     }
     Out out = new Out();
@@ -112,7 +112,9 @@ final class SplitFormat {
   static Split read(byte[] bytes) {
     ByteBuffer buffer = ByteBuffer.wrap(bytes);
     if (bytes.length < 12 || buffer.getInt() != MAGIC) {
-      throw new EngineException(ErrorCode.CORRUPTED_DATA, "these bytes are not a split");
+      throw new EngineException(
+          ErrorCode.CORRUPTED_DATA,
+          "these bytes are not a split; pass the result of Split.toBytes");
     }
     int version = buffer.getInt();
     if (version < 1 || version > VERSION) {
@@ -124,12 +126,15 @@ final class SplitFormat {
     }
     if (buffer.getInt(bytes.length - 4) != checksum(bytes, bytes.length - 4)) {
       throw new EngineException(
-          ErrorCode.CORRUPTED_DATA, "a split is damaged: its checksum differs");
+          ErrorCode.CORRUPTED_DATA,
+          "a split is damaged: its checksum differs; plan the scan again, and pass the"
+              + " bytes unchanged");
     }
     try {
       return new In(buffer, version).split();
     } catch (BufferUnderflowException | IllegalArgumentException e) {
-      throw new EngineException(ErrorCode.CORRUPTED_DATA, "a split is damaged: " + e, e);
+      throw new EngineException(
+          ErrorCode.CORRUPTED_DATA, "a split is damaged: " + e + "; plan the scan again", e);
     }
   }
 

@@ -170,7 +170,9 @@ public final class TableScan {
     columns.forEach(column -> ScanSpec.column(definition(), column));
     if (Set.copyOf(columns).size() < columns.size()) {
       throw EngineException.of(
-          ErrorCode.DUPLICATE_COLUMN, "a scan selects a column twice: %s", columns);
+          ErrorCode.DUPLICATE_COLUMN,
+          "a scan selects a column twice: %s; select each column once",
+          columns);
     }
     return with(o -> o.columns = List.copyOf(columns));
   }
@@ -246,7 +248,8 @@ public final class TableScan {
 
   private static void require(boolean valid, String option, long value) {
     if (!valid) {
-      throw EngineException.of(ErrorCode.BAD_ARGUMENTS, "a scan can't have %s %d", option, value);
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS, "invalid option of a scan: %s can't be %d", option, value);
     }
   }
 

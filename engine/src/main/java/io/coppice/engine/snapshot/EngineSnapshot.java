@@ -273,7 +273,8 @@ public final class EngineSnapshot implements AutoCloseable {
       if (ofRestore) {
         throw new EngineException(
             ErrorCode.CANNOT_RESTORE_TABLE,
-            "a lookup needs a table whose RESTORE is unfinished. Restore that table first, and then this one alone");
+            "a dictionary or Join table reads a table whose RESTORE is unfinished. Restore"
+                + " that table first, and then restore this table in a separate statement");
       }
       throw new EngineException(
           ErrorCode.CANNOT_RESTORE_TABLE,

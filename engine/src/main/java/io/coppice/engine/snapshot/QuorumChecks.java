@@ -62,7 +62,8 @@ final class QuorumChecks {
           Optional.of(
               EngineException.of(
                   ErrorCode.REPLICA_IS_NOT_IN_QUORUM,
-                  "table %s has got parts since the statement or its transaction began, which may have had their quorum before; run that again",
+                  "table %s has received parts since the statement or its transaction began, so"
+                      + " sequential consistency cannot be guaranteed; run the statement or transaction again",
                   table.name().text())));
     }
     if (failures.get(table).isPresent()) {

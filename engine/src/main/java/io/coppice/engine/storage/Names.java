@@ -25,7 +25,11 @@ final class Names {
     for (String name : names) {
       if (!seen.add(name)) {
         throw EngineException.of(
-            ErrorCode.EXCESSIVE_ELEMENT_IN_CONFIG, "%s has the %s %s twice", place, kind, name);
+            ErrorCode.EXCESSIVE_ELEMENT_IN_CONFIG,
+            "%s has the %s %s twice; list it once",
+            place,
+            kind,
+            name);
       }
     }
   }

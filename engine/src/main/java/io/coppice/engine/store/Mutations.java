@@ -430,7 +430,8 @@ public final class Mutations {
         if (attempt == MAX_SYNC_ATTEMPTS) {
           throw new EngineException(
               ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION,
-              "%s is killed, but a power cut may bring it back, because the disk keeps failing: %s"
+              ("mutation %s is killed, but a power cut may bring it back, because the disk"
+                      + " keeps failing: %s")
                   .formatted(mutation.file(), IoFailures.describe(e)),
               e);
         }

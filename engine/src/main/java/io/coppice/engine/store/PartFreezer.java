@@ -162,7 +162,7 @@ public final class PartFreezer {
       if (disk.exists(path)) {
         throw EngineException.of(
             ErrorCode.DIRECTORY_ALREADY_EXISTS,
-            "%s already exists; give the backup another name",
+            "%s already exists; give FREEZE another name, or remove the old copy with UNFREEZE",
             disk.describe(path));
       }
     }
@@ -199,7 +199,10 @@ public final class PartFreezer {
       String text = new String(root.readAll(INCREMENT, 64), StandardCharsets.US_ASCII).strip();
       if (!text.matches("[0-9]{1,18}")) {
         throw EngineException.of(
-            ErrorCode.INCORRECT_DATA, "%s: expected a number", root.describe(INCREMENT));
+            ErrorCode.INCORRECT_DATA,
+            "%s is damaged: expected the number of the last FREEZE; write a number above"
+                + " those of the directories beside it",
+            root.describe(INCREMENT));
       }
       last = Long.parseLong(text);
     }

@@ -67,7 +67,7 @@ public final class PartitionIds {
     if (!(partition instanceof PartitionId.Value given)) {
       throw EngineException.of(
           ErrorCode.SUPPORT_IS_DISABLED,
-          "this statement does not take %s; name one partition",
+          "this statement does not accept %s; name one partition",
           partition.text());
     }
     Expression value = given.value();

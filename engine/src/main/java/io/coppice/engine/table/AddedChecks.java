@@ -91,7 +91,7 @@ public final class AddedChecks {
               .anyMatch(one -> one instanceof Alter.Update update && misses(update, constraint))) {
         throw EngineException.of(
             ErrorCode.SERIALIZATION_ERROR,
-            "table %s got the new constraint %s during the statement; run it again",
+            "table %s got the new constraint %s during the statement; run the statement again",
             table.name().text(),
             constraint.name());
       }
@@ -238,7 +238,7 @@ public final class AddedChecks {
   public static EngineException violation(TableName table, CreateTable.Constraint constraint) {
     return EngineException.of(
         ErrorCode.VIOLATED_CONSTRAINT,
-        "a row of table %s violates the new constraint %s",
+        "a row of table %s violates the new constraint %s; change or delete such rows first",
         table.text(),
         constraint.name());
   }

@@ -447,7 +447,8 @@ public final class AlterPreflight {
         Heap.rethrowIfFull(e);
         throw new EngineException(
             ErrorCode.UNKNOWN_ELEMENT_OF_ENUM,
-            "a stored value has no name in the new type: " + e.getMessage(),
+            "a stored Enum value has no name in the new type; keep all values that are in use: "
+                + e.getMessage(),
             e);
       }
     }

@@ -105,7 +105,9 @@ final class ConversionCheck {
           if (IntStream.range(0, flags.size()).anyMatch(row -> flags.get(row) != 0)) {
             throw EngineException.of(
                 ErrorCode.BAD_ARGUMENTS,
-                "part %s still stores column %s as %s, which gives other values as %s than %s does. Run OPTIMIZE TABLE … FINAL between the two conversions, or set %s = 1",
+                "part %s still stores column %s as %s, and converting that straight to %s gives"
+                    + " other values than converting it through %s. Run OPTIMIZE TABLE … FINAL between"
+                    + " the two conversions, or set %s = 1 to accept the other values",
                 part.name(),
                 column,
                 from.text(),
@@ -137,7 +139,8 @@ final class ConversionCheck {
       Heap.rethrowIfFull(e);
       throw new EngineException(
           e.code(),
-          "column %s of part %s would lose a value as %s: %s. Change the value first, or set %s = 1"
+          ("column %s of part %s would lose a value as %s: %s. Change the value first, or"
+                  + " set %s = 1 to accept the loss")
               .formatted(
                   column,
                   part.name(),

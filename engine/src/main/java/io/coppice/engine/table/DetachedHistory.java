@@ -85,7 +85,7 @@ public final class DetachedHistory {
       if (!lines.get(0).equals(HEAD)) {
         throw EngineException.of(
             ErrorCode.UNKNOWN_FORMAT_VERSION,
-            "%s does not begin with '%s'",
+            "%s is damaged, or a newer release wrote it: it does not begin with '%s'",
             directory.describe(FILE),
             HEAD);
       }
@@ -94,7 +94,7 @@ public final class DetachedHistory {
         if (fields.length < 3) {
           throw EngineException.of(
               ErrorCode.CORRUPTED_DATA,
-              "%s has a line without a command",
+              "%s is damaged: it has a line without a command",
               directory.describe(FILE));
         }
         missed

@@ -99,7 +99,11 @@ public final class HeldTable implements AutoCloseable {
   static EngineException behind(TableState table) {
     return EngineException.of(
         ErrorCode.ALL_REPLICAS_ARE_STALE,
-        "can't read table %s: this replica is catching up, and may have only a part of a transaction; wait with SYSTEM SYNC REPLICA, ask another replica, or set %s = 1. An open transaction must then begin again. After SYSTEM RESTORE REPLICA, restore the tables that were written together with it too",
+        "can't read table %s: this replica is catching up, and may have only a part of a"
+            + " transaction. Wait with SYSTEM SYNC REPLICA, or ask another replica; an open"
+            + " transaction must then begin again. After SYSTEM RESTORE REPLICA, also restore"
+            + " the tables that were written together with this one. With %s = 1 the query"
+            + " runs, but can see an incomplete transaction",
         table.name().text(),
         ChangeKeys.COPPICE_ALLOW_PARTIAL_TRANSACTIONS);
   }

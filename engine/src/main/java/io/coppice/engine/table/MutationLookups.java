@@ -145,7 +145,9 @@ public final class MutationLookups {
         held.loaded.remove(name, rows);
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
-            "%s has other rows than the mutation has first read; load those again, or go on with these by the table setting %s = 1",
+            "the rows of %s have changed since the mutation first read them, so parts would"
+                + " get inconsistent values; load the former rows again, or continue with the new"
+                + " ones by setting the table's %s = 1",
             name,
             MergeKeys.MUTATIONS_ALLOW_CHANGED_DICTIONARIES);
       }

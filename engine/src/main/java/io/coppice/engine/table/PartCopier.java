@@ -67,7 +67,8 @@ public final class PartCopier {
     if (hasPatches(part)) {
       throw EngineException.of(
           ErrorCode.SUPPORT_IS_DISABLED,
-          "part %s of table %s has lightweight updates that are not written into it; run ALTER TABLE … APPLY PATCHES first",
+          "part %s of table %s has lightweight updates that are not yet written into it;"
+              + " run ALTER TABLE … APPLY PATCHES first",
           part.name(),
           table.name().text());
     }

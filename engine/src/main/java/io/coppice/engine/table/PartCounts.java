@@ -80,7 +80,7 @@ public final class PartCounts {
       throw EngineException.of(
           ErrorCode.TOO_MANY_PARTS,
           "table %s has %d active parts in all its partitions (%s), expected fewer than"
-              + " max_parts_in_total = %d; %s; is its partition key too fine?",
+              + " max_parts_in_total = %d; %s; a coarser partition key gives fewer parts",
           table,
           active.size(),
           described(active),
@@ -95,9 +95,9 @@ public final class PartCounts {
     if (inactiveToThrow > 0 && inactive >= inactiveToThrow) {
       throw EngineException.of(
           ErrorCode.TOO_MANY_PARTS,
-          "table %s has %d inactive parts, expected fewer than inactive_parts_to_throw_insert = %d;"
-              + " they are deleted when they are older than old_parts_lifetime and no query reads"
-              + " them",
+          "table %s has %d inactive parts, expected fewer than"
+              + " inactive_parts_to_throw_insert = %d; retry later, because they are deleted"
+              + " when they are older than old_parts_lifetime and no query reads them",
           table,
           inactive,
           inactiveToThrow);

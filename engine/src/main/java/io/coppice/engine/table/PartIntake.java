@@ -280,7 +280,8 @@ public final class PartIntake {
                 .collect(Collectors.toMap(ColumnDefinition::name, ColumnDefinition::type)))) {
       throw EngineException.of(
           ErrorCode.INCOMPATIBLE_COLUMNS,
-          "part %s has other columns or types than table %s; build it by the import's recipe",
+          "part %s has other columns or types than table %s; build it with the PartRecipe"
+              + " of this import",
           part.name(),
           table.name().text());
     }
@@ -298,7 +299,8 @@ public final class PartIntake {
           .noneMatch(own -> own.directory().equals(directory) && fits(part, own))) {
         throw EngineException.of(
             ErrorCode.ILLEGAL_PROJECTION,
-            "%s of part %s is damaged, or is no projection of table %s; build the part by the import's recipe",
+            "%s of part %s is damaged, or is not a projection of table %s; build the part"
+                + " with the PartRecipe of this import",
             directory,
             part.name(),
             table.name().text());
@@ -383,7 +385,9 @@ public final class PartIntake {
       if (changes.isPresent() && !allowsLoss && !keys.contains(column.name())) {
         throw EngineException.of(
             ErrorCode.INCOMPATIBLE_COLUMNS,
-            "this replica may not know each ALTER since the FREEZE, and one may have dropped or renamed column %s; attach it on the replica that froze it, or match its columns by name with %s = 1",
+            "this replica may not know every ALTER since the FREEZE, and one of them may"
+                + " have dropped or renamed column %s; attach the part on the replica that froze"
+                + " it, or set %s = 1 to match columns by name, which can lose or mix up values",
             column.name(),
             ChangeKeys.COPPICE_ALLOW_VALUE_LOSS);
       }
@@ -452,7 +456,9 @@ public final class PartIntake {
     if (!different.isEmpty()) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "it was frozen in a table with another %s, so queries would miss rows; attach it to a table that is defined like that one and use INSERT SELECT, or set %s = 1",
+          "the part was frozen in a table with another %s, so queries would miss rows;"
+              + " attach it to a table that is defined like that one and use INSERT SELECT, or"
+              + " set %s = 1 to attach it anyway",
           different,
           ChangeKeys.COPPICE_ALLOW_ROW_LOSS);
     }
@@ -513,7 +519,8 @@ public final class PartIntake {
               AddedChecks.violated(constraint.expression()))) {
         throw EngineException.of(
             ErrorCode.VIOLATED_CONSTRAINT,
-            "a row for table %s violates its constraint %s; use INSERT SELECT for the other rows",
+            "a row for table %s violates its constraint %s; use INSERT SELECT for the other"
+                + " rows, with a WHERE that leaves such rows out",
             table.name().text(),
             constraint.name());
       }
@@ -724,7 +731,8 @@ public final class PartIntake {
             && !StableColumns.of(table).hasKeptValue(column)) {
           throw EngineException.of(
               ErrorCode.NOT_IMPLEMENTED,
-              "the part does not store column %s, whose default another replica may have changed; set %s = 1 to give it the present one",
+              "the part does not store column %s, and another replica may have changed that"
+                  + " column's default since the DETACH; set %s = 1 to give the rows the current default",
               column.name(),
               ChangeKeys.COPPICE_ALLOW_VALUE_LOSS);
         }
@@ -884,7 +892,8 @@ public final class PartIntake {
     if (obstacle.isPresent() && !allowsLoss) {
       throw EngineException.of(
           ErrorCode.ALTER_OF_COLUMN_IS_FORBIDDEN,
-          "it has missed an ALTER that computed column %s again, which now %s; set %s = 1 to keep its old values",
+          "while it was detached, the part missed an ALTER that recomputed column %s,"
+              + " which now %s; set %s = 1 to attach it with its old values",
           column.name(),
           obstacle.get(),
           ChangeKeys.COPPICE_ALLOW_VALUE_LOSS);
@@ -948,7 +957,8 @@ public final class PartIntake {
         if (keys.contains(name)) {
           throw EngineException.of(
               ErrorCode.TYPE_MISMATCH,
-              "its key column %s has type %s, expected %s",
+              "the part's key column %s has type %s, expected %s; attach the part to a table"
+                  + " with the old type, and use INSERT SELECT",
               name,
               stored.text(),
               wanted.get().text());
@@ -964,9 +974,9 @@ public final class PartIntake {
       if (column.type().equals(type) && !change.columns().containsKey(column.name())) {
         throw EngineException.of(
             ErrorCode.INCOMPATIBLE_COLUMNS,
-            "it has a column %s that the table lacks, and lacks %s of the same type. If the column"
-                + " was renamed, rename it back until the part is attached; if not, ADD COLUMN %s"
-                + " until then",
+            "the part has a column %s that the table lacks, and lacks the table's column %s"
+                + " of the same type. If the column was renamed, rename it back until the part is"
+                + " attached. Otherwise ADD COLUMN %s until then",
             name,
             column.name(),
             name);

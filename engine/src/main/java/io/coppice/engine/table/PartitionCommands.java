@@ -674,7 +674,10 @@ public final class PartitionCommands {
     return name.orElseThrow(
         () ->
             EngineException.of(
-                ErrorCode.BAD_DATA_PART_NAME, "'%s' is not a valid part name", text));
+                ErrorCode.BAD_DATA_PART_NAME,
+                "'%s' is not a valid part name, expected one like 202601_1_5_1; system.parts"
+                    + " lists the names",
+                text));
   }
 
   /**
@@ -716,7 +719,10 @@ public final class PartitionCommands {
     List<Part> part = there(table, name::equals, detach);
     if (part.isEmpty()) {
       throw EngineException.of(
-          ErrorCode.NO_SUCH_DATA_PART, "table %s has no active part %s", table.name().text(), name);
+          ErrorCode.NO_SUCH_DATA_PART,
+          "table %s has no active part %s; system.parts lists the active parts",
+          table.name().text(),
+          name);
     }
     return part;
   }
@@ -734,7 +740,7 @@ public final class PartitionCommands {
       if (!there.contains(named.name())) {
         throw EngineException.of(
             ErrorCode.BAD_DATA_PART_NAME,
-            "there is no %s in detached/ of table %s",
+            "there is no %s in detached/ of table %s; system.detached_parts lists what is there",
             named.name(),
             table.name().text());
       }
@@ -821,7 +827,9 @@ public final class PartitionCommands {
         .orElseThrow(
             () ->
                 EngineException.of(
-                    ErrorCode.BAD_DATA_PART_NAME, "'%s' is not a valid part name", directory))
+                    ErrorCode.BAD_DATA_PART_NAME,
+                    "'%s' is not a valid part name; system.detached_parts lists the names",
+                    directory))
         .part();
   }
 
@@ -956,7 +964,7 @@ public final class PartitionCommands {
     if (partition instanceof PartitionId.All) {
       throw EngineException.of(
           ErrorCode.SUPPORT_IS_DISABLED,
-          "%s does not take PARTITION ALL; name one partition",
+          "%s does not accept PARTITION ALL; name one partition",
           what);
     }
   }
@@ -979,8 +987,8 @@ public final class PartitionCommands {
       TableState from, TableState table, PartitionId partition) {
     return EngineException.of(
         ErrorCode.BAD_ARGUMENTS,
-        "table %s has no %s: replacing would only drop what %s has; use DROP to do so, or set %s"
-            + " = 1",
+        "table %s has no %s: replacing would only drop what %s has; use DROP PARTITION"
+            + " if you mean that, or set %s = 1",
         from.name().text(),
         partition.text(),
         table.name().text(),
@@ -1084,7 +1092,7 @@ public final class PartitionCommands {
         && !structure(a, from.ambiguousColumns()).equals(structure(b, to.ambiguousColumns()))) {
       throw EngineException.of(
           ErrorCode.INCOMPATIBLE_COLUMNS,
-          "tables %s and %s have different columns: %s, expected %s",
+          "tables %s and %s have different columns: %s, expected %s; use INSERT SELECT instead",
           from.name().text(),
           to.name().text(),
           structure(a, Set.of()),
@@ -1110,7 +1118,7 @@ public final class PartitionCommands {
     if (!different.isEmpty()) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "tables %s and %s have different %s",
+          "tables %s and %s have different %s; use INSERT SELECT instead",
           from.name().text(),
           to.name().text(),
           different);

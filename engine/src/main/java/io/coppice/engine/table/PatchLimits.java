@@ -99,7 +99,8 @@ public final class PatchLimits {
         .findFirst()
         .map(
             column ->
-                "a patch cannot renew what is computed from column %s, which some parts lack; use ALTER TABLE … UPDATE"
+                ("a lightweight update cannot recompute what depends on column %s, which some"
+                        + " parts lack; use ALTER TABLE … UPDATE")
                     .formatted(column.name()));
   }
 

@@ -57,7 +57,7 @@ public record RestoreReceipts(TableState table, PartitionCommands commands, Stri
       if (lines.indexOf(HEADER) != 0 || !lines.stream().allMatch(line -> line.contains(" "))) {
         throw EngineException.of(
             ErrorCode.UNKNOWN_FORMAT_VERSION,
-            "%s is not a receipt of '%s'",
+            "the RESTORE record %s is damaged, or a newer release wrote it: expected '%s'",
             table.directory().describe(file),
             HEADER);
       }

@@ -73,7 +73,8 @@ public record RowIds(boolean stored, boolean keepsOffsets) {
     if (outdated(table)) {
       throw EngineException.of(
           ErrorCode.ABORTED,
-          "table %s: part %s is written again, because patches need its row ids by now",
+          "table %s: part %s is written again, because lightweight updates were enabled"
+              + " meanwhile and need its row ids",
           table.name().text(),
           result);
     }

@@ -313,7 +313,7 @@ public final class RowPlaces {
       throw refusal(
           ErrorCode.NOT_IMPLEMENTED,
           "a transaction rewrites parts for each command",
-          "Use them only in the first command");
+          "Use virtual columns only in the transaction's first command");
     }
     if (movedAdded && !settings.containsKey(SEEN) && !using(IDS).isEmpty()) {
       throw refusal(
@@ -328,7 +328,7 @@ public final class RowPlaces {
     return refusal(
         ErrorCode.NOT_IMPLEMENTED,
         "an earlier mutation or merge would rewrite the parts first",
-        "Look the values up again when it has ended");
+        "Wait until it has ended, and read the virtual columns again");
   }
 
   private EngineException overtaken() {
@@ -387,7 +387,8 @@ public final class RowPlaces {
       TableName name, ErrorCode code, String why, String advice) {
     return EngineException.of(
         code,
-        "table %s: %s, so the statement's virtual columns could name other rows. %s, or set %s = 1",
+        "table %s: %s, so virtual columns such as _part could select other rows than you"
+            + " meant. %s, or set %s = 1 to accept that risk",
         name.text(),
         why,
         advice,

@@ -43,7 +43,7 @@ public final class SharedTables {
     disk(create, resources.disks());
     Profile profile = Replication.profile(create, resources.config().profile());
     if (new ReplicaSettings(create.settings(), profile).classic()) {
-      throw refusal(create, "newer forms than those of ClickHouse 18.16");
+      throw refusal(create, "a format newer than that of ClickHouse 18.16");
     }
   }
 

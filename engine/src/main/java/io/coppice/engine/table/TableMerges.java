@@ -697,7 +697,8 @@ public final class TableMerges {
         run.noteOvertaken();
         throw EngineException.of(
             ErrorCode.ABORTED,
-            "table %s: part %s is given up, because an update has changed rows that it combines",
+            "table %s: the merge into part %s is abandoned, because an UPDATE has changed"
+                + " rows that it combines; a later merge repeats the work",
             table.name().text(),
             name);
       }
@@ -709,7 +710,8 @@ public final class TableMerges {
       if (yields(run)) {
         throw EngineException.of(
             ErrorCode.ABORTED,
-            "table %s: part %s is given up, because a mutation needs the virtual columns of its sources",
+            "table %s: the merge into part %s is abandoned, because a mutation needs the"
+                + " virtual columns of its source parts; a later merge repeats the work",
             table.name().text(),
             name);
       }
@@ -743,7 +745,8 @@ public final class TableMerges {
   EngineException outdated(PartName part) {
     return EngineException.of(
         ErrorCode.ABORTED,
-        "table %s: part %s is given up, because a TTL or a default that it followed has changed",
+        "table %s: the merge into part %s is abandoned, because a TTL or a default"
+            + " changed while it ran; a later merge repeats the work",
         table.name().text(),
         part);
   }
@@ -828,7 +831,8 @@ public final class TableMerges {
     if (options.cleanup() && !allowed.in(table.presentIfOpen().entry().create().settings())) {
       throw EngineException.of(
           ErrorCode.SUPPORT_IS_DISABLED,
-          "table %s: merges with CLEANUP are not allowed; its setting %s allows them",
+          "table %s: merges with CLEANUP are not allowed; set the table's setting %s = 1"
+              + " to allow them",
           table.name().text(),
           allowed);
     }

@@ -194,7 +194,7 @@ public final class TableMoves implements WorkSource {
                 () ->
                     EngineException.of(
                         command.volume() ? ErrorCode.UNKNOWN_VOLUME : ErrorCode.UNKNOWN_DISK,
-                        "table %s uses %s, and has no %s '%s'",
+                        "table %s uses %s, and has no %s '%s'; system.storage_policies lists them",
                         name().text(),
                         Disks.describe(disks.policy()),
                         command.volume() ? "volume" : "disk",
@@ -230,7 +230,10 @@ public final class TableMoves implements WorkSource {
     List<Part> found = movable().stream().filter(part -> part.name().equals(name)).toList();
     if (found.isEmpty()) {
       throw EngineException.of(
-          ErrorCode.NO_SUCH_DATA_PART, "table %s has no active part %s", name().text(), name);
+          ErrorCode.NO_SUCH_DATA_PART,
+          "table %s has no active part %s; system.parts lists the active parts",
+          name().text(),
+          name);
     }
     return found;
   }

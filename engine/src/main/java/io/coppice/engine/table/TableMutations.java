@@ -666,7 +666,10 @@ public final class TableMutations {
           && table.partSet().active().stream()
               .map(Part::name)
               .anyMatch(part -> !part.patch() && mutation.awaits(part))) {
-        throw EngineException.of(ErrorCode.UNFINISHED, "%s was killed", mutation.file());
+        throw EngineException.of(
+            ErrorCode.UNFINISHED,
+            "%s was killed by KILL MUTATION; parts that it had already changed stay changed",
+            mutation.file());
       }
       if (done) {
         return;
@@ -682,8 +685,7 @@ public final class TableMutations {
       if (stopped.getAsBoolean()) {
         throw EngineException.of(
             ErrorCode.ABORTED,
-            "%s waits: merges and mutations of table %s are stopped, SYSTEM START MERGES lets them"
-                + " go on",
+            "%s cannot run: merges and mutations of table %s are stopped; run SYSTEM START MERGES",
             mutation.file(),
             table.name().text());
       }
@@ -859,7 +861,9 @@ public final class TableMutations {
   public EngineException mustComeFirst(String mutation) {
     return EngineException.of(
         ErrorCode.BAD_ARGUMENTS,
-        "a subquery reads table %s, whose mutation %s is not finished; see system.mutations, or set %s = 1 to read the rows as they are",
+        "a subquery reads table %s, whose mutation %s is not finished; wait until"
+            + " system.mutations shows that it is done, or set %s = 1 to let the subquery read"
+            + " the unchanged rows",
         table.name().text(),
         mutation,
         ChangeKeys.COPPICE_ALLOW_ROW_LOSS);
@@ -1076,7 +1080,8 @@ public final class TableMutations {
       if (command.isPresent()) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
-            "%s: %s must come first and is not finished yet; wait for it",
+            "%s cannot run until the earlier %s has finished; wait until system.mutations"
+                + " shows that it is done",
             command.get().text(),
             mutation.file());
       }
@@ -1089,8 +1094,8 @@ public final class TableMutations {
     if (command.isPresent()) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "%s: %s needs it and is not finished yet; wait for it, or stop it with KILL MUTATION"
-              + " WHERE mutation_id = '%s'",
+          "%s would change a column or index that the unfinished mutation %s needs; wait"
+              + " for the mutation, or stop it with KILL MUTATION WHERE mutation_id = '%s'",
           command.get().text(),
           id,
           id);
@@ -1156,7 +1161,8 @@ public final class TableMutations {
       } else if (merges.inUse().among(patched).isEmpty() && ++failures == MAX_ATTEMPTS) {
         throw EngineException.of(
             ErrorCode.ABORTED,
-            "table %s: the lightweight UPDATEs of part %s can't be written into it",
+            "table %s: the lightweight UPDATEs of part %s can't be written into it, because"
+                + " other work keeps changing the part; try again",
             table.name().text(),
             patched.get(0));
       } else {
@@ -1279,7 +1285,8 @@ public final class TableMutations {
           && !MergeSurvey.awaitedByPlace(table, table.present(), List.of(run.source())).isEmpty()) {
         throw EngineException.of(
             ErrorCode.ABORTED,
-            "table %s: part %s is given up, because a mutation needs the name of its source",
+            "table %s: the new part %s is abandoned, because a mutation needs the name of"
+                + " its source part; the work is repeated later",
             table.name().text(),
             run.result());
       }

@@ -537,7 +537,8 @@ public final class TableState {
   EngineException doubted() {
     return EngineException.of(
         ErrorCode.UNFINISHED,
-        "can't read table %s: this read-only engine may have only a part of a commit, because %s, or set %s = 1",
+        "can't read table %s: this read-only engine may have only a part of a commit,"
+            + " because %s, or set %s = 1 to read an incomplete commit",
         name().text(),
         doubt.orElseThrow(),
         ChangeKeys.COPPICE_ALLOW_PARTIAL_TRANSACTIONS);
@@ -554,9 +555,9 @@ public final class TableState {
   EngineException restoreUnfinished() {
     return EngineException.of(
         ErrorCode.TABLE_IS_READ_ONLY,
-        "can't read table %s: SYSTEM RESTORE REPLICA is unfinished, so rows are missing. It"
-            + " continues while the table has ZooKeeper; see system.replicas and"
-            + " system.replication_queue",
+        "can't read table %s: SYSTEM RESTORE REPLICA is unfinished, so rows are missing."
+            + " It continues in the background while ZooKeeper is reachable; see"
+            + " system.replicas and system.replication_queue",
         name().text());
   }
 
@@ -643,12 +644,16 @@ public final class TableState {
           what,
           name().text(),
           definition().oldSyntax()
-              ? "has its keys among the engine's arguments"
-              : "the engine is read-only or has no ZooKeeper; open it with one");
+              ? "uses the old syntax with keys among the engine's arguments, which is supported"
+                  + " only for reading"
+              : "the engine is read-only or has no ZooKeeper; open it for writing, with a ZooKeeper");
     }
     if (readOnly) {
       throw EngineException.of(
-          ErrorCode.READONLY, "can't %s %s: the engine was opened read-only", what, name().text());
+          ErrorCode.READONLY,
+          "can't %s %s: the engine was opened read-only; open it for writing",
+          what,
+          name().text());
     }
   }
 

@@ -90,7 +90,8 @@ public final class TableUpdates {
       return Optional.empty();
     }
     return Optional.of(
-        "lightweight updates need the column %s; ALTER TABLE %s MODIFY SETTING enable%s_column = 1"
+        ("lightweight updates need the column %s; run ALTER TABLE %s MODIFY SETTING"
+                + " enable%s_column = 1")
             .formatted(lacking, table.name().text(), lacking));
   }
 

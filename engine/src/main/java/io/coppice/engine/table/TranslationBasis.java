@@ -204,7 +204,8 @@ public final class TranslationBasis {
         .containsAll(needed)) {
       throw EngineException.of(
           ErrorCode.INCOMPATIBLE_COLUMNS,
-          "table %s has other columns or constraints than the statement was translated for; run it again on this server",
+          "the columns or constraints of table %s have changed since the statement was"
+              + " checked; run the statement again on this server",
           table.name().text());
     }
   }

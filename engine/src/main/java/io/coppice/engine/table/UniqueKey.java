@@ -91,7 +91,8 @@ public final class UniqueKey {
           && group.assignments().stream().anyMatch(set -> key.contains(set.column()))) {
         throw EngineException.of(
             ErrorCode.BAD_TTL_EXPRESSION,
-            "a TTL cannot set a key column of table %s, whose primary key is unique",
+            "a TTL cannot set a key column of table %s, whose primary key is unique; leave"
+                + " the key columns out of the TTL's SET",
             table.name().text());
       }
     }
@@ -103,7 +104,8 @@ public final class UniqueKey {
       if (command instanceof Alter.AddConstraint add && isMark(add.constraint())) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
-            "only CREATE TABLE can make a primary key unique, so %s cannot be added",
+            "only CREATE TABLE can make a primary key unique, so %s cannot be added; create"
+                + " a new table with the key, and fill it with INSERT SELECT",
             MARK.name());
       }
     }
@@ -218,7 +220,8 @@ public final class UniqueKey {
               .isEmpty()) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
-            "table %s: %s cannot be in a unique key; drop the constraint %s",
+            "table %s: %s cannot be part of a unique primary key; use plain columns as the"
+                + " key, or remove the constraint %s, which makes the key unique",
             table.name().text(),
             element.text(),
             MARK.name());
@@ -228,7 +231,8 @@ public final class UniqueKey {
     if (columns.isEmpty()) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "table %s has no primary key that could be unique; drop the constraint %s",
+          "table %s has no primary key that could be unique; add a PRIMARY KEY, or remove"
+              + " the constraint %s",
           table.name().text(),
           MARK.name());
     }

@@ -177,7 +177,8 @@ public final class UnstoredColumns {
           && revalued.stream().anyMatch(name -> (name + ".").startsWith(clear.name() + "."))) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
-            "mutation %s of table %s has not finished %s, whose rows may take the new default; wait for it, or set %s = 1",
+            "mutation %s of table %s has not finished %s, so the cleared rows could get the"
+                + " new default instead of the old one; wait for the mutation, or set %s = 1 to accept that",
             id,
             table.name().text(),
             clear.text(),
@@ -196,7 +197,9 @@ public final class UnstoredColumns {
           && intake.lacksAny(part, revalued)) {
         throw EngineException.of(
             ErrorCode.NOT_IMPLEMENTED,
-            "detached part %s of table %s does not store a column, and would take its new default; attach or drop it first, or set %s = 1",
+            "detached part %s of table %s does not store the changed column, so its rows"
+                + " would get the new default instead of the old one; attach or drop the part"
+                + " first, or set %s = 1 to accept that",
             part,
             table.name().text(),
             ChangeKeys.COPPICE_ALLOW_VALUE_LOSS);
@@ -277,7 +280,8 @@ public final class UnstoredColumns {
   public static EngineException takesNewDefault(TableName table, String column) {
     return EngineException.of(
         ErrorCode.NOT_IMPLEMENTED,
-        "some rows do not store column %s yet, and would take its new default; first run OPTIMIZE TABLE %s FINAL",
+        "some rows do not store column %s yet, so they would get its new default instead"
+            + " of the old one; first run OPTIMIZE TABLE %s FINAL",
         column,
         table.text());
   }

@@ -212,7 +212,9 @@ final class AddedIds {
               && holders.stream().anyMatch(part -> changed.covering(part).isPresent())) {
             throw EngineException.of(
                 ErrorCode.DUPLICATE_DATA_PART,
-                "table %s has had this insert, and the transaction has changed or deleted rows of its part. Deduplication would not store them again; set deduplicate_insert = 'disable' to do so",
+                "table %s already has this insert, and the transaction has changed or deleted"
+                    + " some of its rows. Deduplication would drop the insert, so those rows would not"
+                    + " come back; set deduplicate_insert = 'disable' to store all its rows again",
                 writes.table.name().text());
           }
           table.reveal(holders);
@@ -317,7 +319,7 @@ final class AddedIds {
   }
 
   private EngineException overtaken() {
-    return writes.conflict("another insert has brought some of the same rows meanwhile");
+    return writes.conflict("another insert has stored some of the same rows meanwhile");
   }
 
   private static boolean isNew(Added part, KnownIds known) {

@@ -88,14 +88,15 @@ final class RepeatedMerges {
     if (!followed.isEmpty()
         && (writes.storage.merges().options(writes.settings()).ttl() == MergeOptions.Ttl.LEFT
             || !followed.equals(Set.of(definition.ttl())))) {
-      throw writes.conflict("a merge has followed a TTL that is stopped or changed by now");
+      throw writes.conflict(
+          "a concurrent merge applied a TTL that has since been stopped or changed");
     }
     if (merges.isEmpty() || !merges.stream().allMatch(this::fitsDefinition)) {
-      throw writes.conflict("a merge has followed an earlier definition of the table");
+      throw writes.conflict("a concurrent merge used an earlier definition of the table");
     }
     if (definition.storedColumns().stream().anyMatch(this::hasGotVaryingDefault)
         || (!followed.isEmpty() && !definition.ttl().stream().allMatch(this::isRepeatable))) {
-      throw writes.conflict("a merge has stored values that cannot be computed again");
+      throw writes.conflict("a concurrent merge has stored values that cannot be computed again");
     }
   }
 

@@ -41,13 +41,19 @@ final class Repeats {
     if (dropped && changed && !allowed) {
       throw EngineException.of(
           ErrorCode.DUPLICATE_DATA_PART,
-          "the tables have an insert of this transaction already, and deduplication would drop it but not the changes of other rows. If this is no retry, use a new insert_deduplication_token or set deduplicate_insert = 'disable'. Set %s = 1 to commit without that insert",
+          "the tables already have an insert of this transaction. Deduplication would drop"
+              + " that insert, but the transaction's other changes would be applied again. If"
+              + " this is not a retry, use a new insert_deduplication_token or set"
+              + " deduplicate_insert = 'disable'. Set %s = 1 to commit without that insert",
           ChangeKeys.COPPICE_ALLOW_PARTIAL_TRANSACTIONS);
     }
     if (dropped && stored && unnamed && !allowed) {
       throw EngineException.of(
           ErrorCode.DUPLICATE_DATA_PART,
-          "the tables have some inserts of this transaction already, and deduplication would store only the others. Give each insert an insert_deduplication_token and each table a deduplication window, set deduplicate_insert = 'disable' to store all rows, or set %s = 1 to store the new ones",
+          "the tables already have some inserts of this transaction, and deduplication"
+              + " would store only the others. Give each insert an insert_deduplication_token"
+              + " and each table a deduplication window, set deduplicate_insert = 'disable' to"
+              + " store all rows, or set %s = 1 to store only the new ones",
           ChangeKeys.COPPICE_ALLOW_PARTIAL_TRANSACTIONS);
     }
   }

@@ -88,7 +88,8 @@ final class ReplicaWrites {
             .orElseThrow(
                 () ->
                     TransactionErrors.conflict(
-                        table.name(), "a part was set aside after the transaction began"));
+                        table.name(),
+                        "a part was detached or found broken after the transaction began"));
     this.schema = held.schema();
     this.reinserts = new Reinserts(TableWrites.withRows(held), table.cancelsRows());
     this.ids = new StagedIds(replica().paths());
@@ -198,7 +199,9 @@ final class ReplicaWrites {
             if (isBelowQuorum(waited)
                 && ReplicaStaging.find(storage, asked, found).stream().anyMatch(Map::isEmpty)) {
               throw TransactionErrors.conflict(
-                  table.name(), "the table has forgotten an insert that the transaction repeats");
+                  table.name(),
+                  "the transaction skipped an insert as a duplicate, but the table no longer has"
+                      + " that insert");
             }
           });
       positions.repeats().stream()
@@ -208,7 +211,8 @@ final class ReplicaWrites {
       throw e.code() == ErrorCode.UNKNOWN_STATUS_OF_INSERT
           ? new EngineException(
               ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION,
-              "the transaction repeats rows that are not confirmed; run it again: "
+              "the transaction repeats an insert that has not reached its quorum; run the"
+                  + " transaction again: "
                   + e.getMessage(),
               e)
           : e;

@@ -264,7 +264,7 @@ final class TableCommit implements AutoCloseable {
       throw TransactionErrors.redefined(table.name());
     }
     if (writes.snapshot.removals().has(Removals.Kind.ROWS)) {
-      throw writes.conflict("a part was taken out after the transaction began");
+      throw writes.conflict("a part was dropped or detached after the transaction began");
     }
     if (UniqueKey.holds(table.create())
         && !table.create().ttl().isEmpty()
@@ -275,12 +275,13 @@ final class TableCommit implements AutoCloseable {
     }
     if (mergesChangeRows() && writes.hasLaterMutation(holder)) {
       // The repeated merge could bring back what the mutation has not seen.
-      throw writes.conflict("a mutation has followed the merge of part " + holder.name());
+      throw writes.conflict(
+          "a mutation has changed part " + holder.name() + " after a concurrent merge");
     }
     Part merged = new RepeatedMerges(writes, sources).run(left);
     if (TableWrites.rows(merged) > 0 && TableWrites.rows(holder) == 0) {
       // A drop passes over an empty part, but takes its ids. The rows would outlast that drop.
-      throw writes.conflict("a merge has left no row of part " + holder.name());
+      throw writes.conflict("a concurrent merge has removed all rows of part " + holder.name());
     }
     if (TableWrites.rows(merged) == 0
         && TableWrites.rows(holder) > 0

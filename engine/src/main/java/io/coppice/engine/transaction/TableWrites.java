@@ -481,8 +481,7 @@ final class TableWrites {
   void requireAltered(Part part) throws IOException {
     if (!schema.changes(part).isEmpty()) {
       storage.mutating().finishChanges();
-      throw conflict(
-          "part " + part.name() + " had yet to follow an ALTER when the transaction began");
+      throw conflict("part " + part.name() + " still awaited an ALTER when the transaction began");
     }
   }
 

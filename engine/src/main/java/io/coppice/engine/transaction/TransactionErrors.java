@@ -38,7 +38,9 @@ public final class TransactionErrors {
   static EngineException lostRepeat(TableName table) {
     return EngineException.of(
         ErrorCode.DUPLICATE_DATA_PART,
-        "table %s has forgotten an insert that the transaction has skipped as a repeat, so nothing is committed. Run it again if those rows were dropped, and otherwise without that insert",
+        "nothing is committed: the transaction skipped an insert as a duplicate, but"
+            + " table %s no longer remembers that insert. If its rows were dropped, run the"
+            + " transaction again. Otherwise run it without that insert",
         table.text());
   }
 

@@ -152,7 +152,7 @@ public final class WriteSet {
             .anyMatch(one -> one.ids.hasReinserted() && (one.equals(read) || feeds(one, read)))
         && read.showsRemovedRows()) {
       throw read.conflict(
-          "another writer has dropped rows meanwhile, which the transaction has inserted again");
+          "another writer has meanwhile dropped rows that this transaction inserted again");
     }
   }
 
@@ -183,13 +183,13 @@ public final class WriteSet {
   }
 
   private static EngineException mixed() {
-    return TransactionErrors.unsupported("writes to both plain and replicated tables");
+    return TransactionErrors.unsupported("writes to both non-replicated and replicated tables");
   }
 
   /** Throws unless the transaction can take the inserts of a producer into a table. */
   public void requireProducible(TableVersion table) {
     if (replicasOf(table).isEmpty()) {
-      throw TransactionErrors.unsupported("the inserts of producers into plain tables");
+      throw TransactionErrors.unsupported("the inserts of producers into non-replicated tables");
     }
   }
 
@@ -219,8 +219,9 @@ public final class WriteSet {
     }
     String what =
         table.storage() instanceof ReplicatedStorage
-            ? "changes of the rows of the replicated table %s; it takes only inserts"
-            : "changes of %s, which is not a plain or replicated MergeTree table";
+            ? "changes of the rows of the replicated table %s; for such a table it supports"
+                + " only inserts"
+            : "changes of %s, which is not a MergeTree table";
     throw TransactionErrors.unsupported(what.formatted(table.name().text()));
   }
 
@@ -312,7 +313,8 @@ public final class WriteSet {
         || (table.storage() instanceof MemoryStorage memory && !memory.isCurrent(version))) {
       throw TransactionErrors.conflict(
           table.name(),
-          "it has changed after the transaction began, and the user's access may not hold for its former state");
+          "it has changed after the transaction began, so the user's rights cannot be"
+              + " checked for its former state");
     }
   }
 
@@ -515,7 +517,9 @@ public final class WriteSet {
         if (feeds(source, target) && target.accumulates()) {
           throw EngineException.of(
               ErrorCode.DUPLICATE_DATA_PART,
-              "table %s cannot keep the token of an insert whose rows the transaction has removed, so a retry would feed its views twice. Remove the rows after the commit, insert without insert_deduplication_token, or set %s = 1",
+              "table %s cannot keep the token of an insert whose rows the transaction has"
+                  + " removed, so a retry would feed its views twice. Remove the rows after the"
+                  + " commit, insert without insert_deduplication_token, or set %s = 1 to accept that risk",
               source.table.name().text(),
               ChangeKeys.COPPICE_ALLOW_PARTIAL_TRANSACTIONS);
         }

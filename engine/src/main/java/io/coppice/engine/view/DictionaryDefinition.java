@@ -69,7 +69,7 @@ public record DictionaryDefinition(TableName name, CreateTable create) {
       if (!TYPES.matcher(type).matches() && !clauses().range().contains(column.name())) {
         throw EngineException.of(
             ErrorCode.UNKNOWN_TYPE,
-            "dictionary %s: column %s cannot have type %s",
+            "dictionary %s: column %s cannot have type %s; choose another type",
             name.text(),
             column.name(),
             type);
@@ -77,7 +77,7 @@ public record DictionaryDefinition(TableName name, CreateTable create) {
       if (!names.add(column.name())) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
-            "dictionary %s has two columns %s",
+            "dictionary %s has two columns named %s; rename one of them",
             name.text(),
             column.name());
       }
@@ -85,7 +85,8 @@ public record DictionaryDefinition(TableName name, CreateTable create) {
     if (clauses().lifetime().isPresent() == direct()) {
       throw EngineException.of(
           direct() ? ErrorCode.BAD_ARGUMENTS : ErrorCode.INCORRECT_DICTIONARY_DEFINITION,
-          "dictionary %s: each layout but DIRECT needs a LIFETIME, and DIRECT has none",
+          "dictionary %s: layout DIRECT must not have a LIFETIME, and every other layout"
+              + " must have one",
           name.text());
     }
     LookupShape shape = shape();
@@ -98,7 +99,7 @@ public record DictionaryDefinition(TableName name, CreateTable create) {
         "one key column, an integer or for IP_TRIE a String");
     require(
         layout().endsWith("RANGE_HASHED") == !clauses().range().isEmpty(),
-        "RANGE exactly if it is a range layout");
+        "a RANGE clause if it is a range layout, and none otherwise");
     List<DataType> bounds =
         clauses().range().stream().map(bound -> column(bound).type().bare()).distinct().toList();
     require(
@@ -264,7 +265,7 @@ public record DictionaryDefinition(TableName name, CreateTable create) {
       if (!CLICKHOUSE_OPTIONS.contains(option)) {
         throw EngineException.of(
             ErrorCode.NOT_IMPLEMENTED,
-            "dictionary %s: the option %s of its source is not supported",
+            "dictionary %s: the option %s of its source is not supported; leave it out",
             name.text(),
             option);
       }

@@ -27,7 +27,7 @@ public record KeptRowCount(long minRows, long maxRows) {
     if (kept.minRows > kept.maxRows) {
       throw EngineException.of(
           ErrorCode.SETTING_CONSTRAINT_VIOLATION,
-          "table %s: %s is above %s; lower it",
+          "table %s: the setting %s is greater than %s; lower the former or raise the latter",
           table.table(),
           MIN,
           MAX);

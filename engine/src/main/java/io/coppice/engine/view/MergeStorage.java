@@ -96,7 +96,8 @@ public final class MergeStorage extends PartlessStorage implements MergeTable {
     if (columns.isEmpty()) {
       throw EngineException.of(
           ErrorCode.CANNOT_EXTRACT_TABLE_STRUCTURE,
-          "table %s: no table matches, so its columns must be listed",
+          "table %s: no table matches the pattern of engine Merge, so the columns are"
+              + " unknown; list the columns, or correct the pattern",
           name.text());
     }
     return List.copyOf(columns.values());

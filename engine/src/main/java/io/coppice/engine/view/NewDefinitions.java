@@ -52,7 +52,8 @@ public final class NewDefinitions {
     } else if (create.source().isPresent()) {
       throw EngineException.of(
           ErrorCode.LOGICAL_ERROR,
-          "table %s: the columns of its query must be determined first",
+          "table %s: CREATE TABLE … AS SELECT cannot run through this method, which does"
+              + " not plan queries; run it through a Session",
           create.table());
     }
     if (whole.engine().isEmpty()) {
@@ -167,7 +168,8 @@ public final class NewDefinitions {
         && sorting.elements().size() > prefix.size()) {
       throw lacksOrder(
           create,
-          "earlier releases combine rows by its PRIMARY KEY, and ClickHouse by the other table's longer key");
+          "without one, earlier releases would combine rows by its PRIMARY KEY, and"
+              + " ClickHouse by the longer sorting key of the other table");
     }
     return sorting;
   }
@@ -283,7 +285,8 @@ public final class NewDefinitions {
             () ->
                 EngineException.of(
                     ErrorCode.SYNTAX_ERROR,
-                    "column %s of table %s has neither a type nor an expression that determines it",
+                    "column %s of table %s has neither a type nor an expression that determines it;"
+                        + " give it a type",
                     column.name(),
                     table));
   }

@@ -112,7 +112,7 @@ public abstract class PartlessStorage implements ManagedStorage {
     if (context.resources().config().readOnly() && name().database().isPresent()) {
       throw EngineException.of(
           ErrorCode.READONLY,
-          "can't insert into %s: the engine was opened read-only",
+          "can't insert into %s: the engine was opened read-only; open it for writing",
           name().text());
     }
   }

@@ -19,7 +19,7 @@ public record PlannedLookup(CreateTable create) implements StoredObjects, Stored
     if (join ? !SmallEngines.isAnyJoin(create) : create.dictionary().isEmpty()) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "%s is no %s in the backup",
+          "%s is not a %s in the backup",
           create.name().text(),
           join ? "Join table" : "dictionary");
     }

@@ -27,7 +27,8 @@ public final class UpsertTargets {
     } else if (!engine.endsWith("MergeTree") || table.view().isPresent()) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "%s needs a plain MergeTree table, which %s is not",
+          "%s needs a non-replicated table of the MergeTree family, and %s is not one;"
+              + " copy its rows into such a table first",
           what,
           name.text());
     } else if (byKey && !UniqueKey.holds(table)) {

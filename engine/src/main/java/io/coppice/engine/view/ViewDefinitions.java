@@ -189,7 +189,9 @@ public final class ViewDefinitions {
               .contains(column.name())) {
         throw EngineException.of(
             ErrorCode.THERE_IS_NO_COLUMN,
-            "column %s of its source %s was renamed or dropped on another replica, so its target would get defaults; change the target likewise, or the view with MODIFY QUERY",
+            "column %s of the view's source %s was renamed or dropped on another replica, so"
+                + " the view's target would get default values; make the same change in the"
+                + " target, or change the view with MODIFY QUERY",
             column.name(),
             source.name().text());
       }
@@ -224,7 +226,10 @@ public final class ViewDefinitions {
     CreateTable.Source.View given = create.view().orElseThrow();
     if (given.populate()) {
       throw EngineException.of(
-          ErrorCode.NOT_IMPLEMENTED, "view %s: POPULATE needs a Session", name.text());
+          ErrorCode.NOT_IMPLEMENTED,
+          "view %s: POPULATE runs a query, which this method cannot do; run the statement"
+              + " through a Session",
+          name.text());
     }
     CreateTable.Source.View view =
         given
@@ -272,7 +277,9 @@ public final class ViewDefinitions {
     for (Column column : declared) {
       if (given.stream().noneMatch(one -> one.name().equals(column.name()))) {
         throw EngineException.of(
-            ErrorCode.THERE_IS_NO_COLUMN, "its query gives no column %s", column.name());
+            ErrorCode.THERE_IS_NO_COLUMN,
+            "the view's query returns no column %s; add it to the SELECT list",
+            column.name());
       }
     }
   }
@@ -298,7 +305,9 @@ public final class ViewDefinitions {
 
   private Storage target(TableName view, TableName name) {
     if (name.equals(view)) {
-      throw new EngineException(ErrorCode.BAD_ARGUMENTS, "it cannot be its own target");
+      throw new EngineException(
+          ErrorCode.BAD_ARGUMENTS,
+          "the view cannot be its own target; name another table after TO");
     }
     return requireInsertable(tables.storage(name), "its target");
   }
@@ -333,12 +342,15 @@ public final class ViewDefinitions {
     for (ColumnDefinition column : columns(view.body(), rows, taking)) {
       if (!names.add(column.name())) {
         throw EngineException.of(
-            ErrorCode.ILLEGAL_COLUMN, "its query gives column %s twice", column.name());
+            ErrorCode.ILLEGAL_COLUMN,
+            "the view's query returns column %s twice; rename one with AS",
+            column.name());
       }
       if (target.isPresent() && taking.stream().noneMatch(c -> c.name().equals(column.name()))) {
         throw EngineException.of(
             ErrorCode.THERE_IS_NO_COLUMN,
-            "its query gives column %s, and its target takes only %s; name the column with AS",
+            "the view's query returns column %s, but its target takes only %s; name the"
+                + " column with AS",
             column.name(),
             taking.stream().map(ColumnDefinition::name).collect(Collectors.joining(", ")));
       }
@@ -357,7 +369,7 @@ public final class ViewDefinitions {
       return queries().columns(engine, query, rows, target);
     } catch (IOException e) {
       throw new EngineException(
-          ErrorCode.CANNOT_READ_FROM_FILE_DESCRIPTOR, "its query can't be planned: " + e, e);
+          ErrorCode.CANNOT_READ_FROM_FILE_DESCRIPTOR, "the view's query can't be planned: " + e, e);
     }
   }
 
@@ -374,7 +386,8 @@ public final class ViewDefinitions {
     if (first.isEmpty()) {
       throw new EngineException(
           ErrorCode.QUERY_IS_NOT_SUPPORTED_IN_MATERIALIZED_VIEW,
-          "its FROM does not begin with a table that takes inserts, so the view would never get a row");
+          "the view's FROM does not begin with a table that takes inserts, so the view"
+              + " would never get a row; select from such a table, or use REFRESH");
     }
     return requireInsertable(tables.storage(first.get()), "its source");
   }
@@ -387,7 +400,10 @@ public final class ViewDefinitions {
       TableName table = open.remove();
       if (table.equals(source)) {
         throw EngineException.of(
-            ErrorCode.INFINITE_LOOP, "its rows would come back to its source %s", source.text());
+            ErrorCode.INFINITE_LOOP,
+            "the view's rows would flow back into its source %s in an endless cycle; choose"
+                + " another target",
+            source.text());
       }
       if (reached.add(table)) {
         tables.materializedViewsOf(table).forEach(next -> open.add(next.name()));
@@ -402,7 +418,9 @@ public final class ViewDefinitions {
   private void refuseReadingCycle(TableName view, Query.Body query, Set<TableName> reached) {
     for (TableName table : QueryTables.of(query).all()) {
       if (table.equals(view)) {
-        throw new EngineException(ErrorCode.INFINITE_LOOP, "its query would read the view itself");
+        throw new EngineException(
+            ErrorCode.INFINITE_LOOP,
+            "the view's query would read the view itself; select from another table");
       }
       if (reached.add(table)
           && tables.findAnywhere(table).orElse(null) instanceof ViewTable next

@@ -304,7 +304,7 @@ public final class ViewFeed implements GatheredBlock.Observer {
     if (again) {
       throw EngineException.of(
           ErrorCode.INFINITE_LOOP,
-          "materialized views form a cycle: %s",
+          "materialized views form a cycle: %s; drop or change one of them",
           path.stream().map(one -> one.name().text()).collect(Collectors.joining(" -> ")));
     }
     if (!settings.withoutViews() && table.present().isEmpty()) { // MergeTree tables check it

@@ -144,7 +144,7 @@ class InsertLimitsTest {
     assertThatThrownBy(() -> insert(table, three, 1, 2, 3, 4))
         .isInstanceOfSatisfying(
             EngineException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.TOO_MANY_PARTS))
-        .hasMessageContaining("rows of 4 partitions")
+        .hasMessageContaining("would write 4 partitions")
         .hasMessageContaining("at most 3");
     assertThat(table.parts()).isEmpty();
     assertThat(insert(table, three, 1, 2, 3).parts()).hasSize(3);

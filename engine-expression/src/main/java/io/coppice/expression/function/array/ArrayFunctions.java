@@ -116,7 +116,8 @@ public final class ArrayFunctions {
             if (step == 0 || (args.length == 1 && to < 0 && !unsigned)) {
               throw EngineException.of(
                   ErrorCode.ARGUMENT_OUT_OF_BOUND,
-                  "range from %d to %d by %d: it ends at 0 or more, and its step is not 0",
+                  "range from %d to %d by %d is invalid: the end must be 0 or more, and the step"
+                      + " must not be 0",
                   from,
                   to,
                   step);
@@ -235,7 +236,7 @@ public final class ArrayFunctions {
           if (!Arrays.equals(keys.offsets, values.offsets)) {
             throw EngineException.of(
                 ErrorCode.SIZES_OF_ARRAYS_DONT_MATCH,
-                "function %s: keys and values differ in number in a row",
+                "function %s: a row has a different number of keys and values",
                 call.name());
           }
           for (int i = 0; keys.elements.nulls() != null && i < keys.offsets[count]; i++) {

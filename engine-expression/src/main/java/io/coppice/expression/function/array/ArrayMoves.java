@@ -154,7 +154,8 @@ public final class ArrayMoves {
               && IntStream.range(0, rows).anyMatch(row -> numbers.get(row) != 0)) {
             throw new EngineException(
                 ErrorCode.NOT_IMPLEMENTED,
-                "function arrayResize needs a value to fill up an array without a type");
+                "function arrayResize needs its third argument, the value to fill with, because"
+                    + " the array's type is unknown");
           }
           Moved in = new Moved(lists, numbers, total, fillers.mask());
           return ArraysBuilder.of(
@@ -200,7 +201,7 @@ public final class ArrayMoves {
     if (size < 0 || size > MAX_ELEMENTS) {
       throw EngineException.of(
           ErrorCode.TOO_LARGE_ARRAY_SIZE,
-          "an array of %d elements was asked for; the size is 0 to %d",
+          "the size %d of an array is out of range, expected 0 to %d",
           size,
           MAX_ELEMENTS);
     }
@@ -238,7 +239,7 @@ public final class ArrayMoves {
             if (length < 1 || length > ((Values.Lists) args[0]).length(row)) {
               throw EngineException.of(
                   ErrorCode.BAD_ARGUMENTS,
-                  "function arrayShingles: a length of %d, it is 1 to the array's size",
+                  "function arrayShingles: the length is %d, expected 1 to the array's size",
                   length);
             }
           }

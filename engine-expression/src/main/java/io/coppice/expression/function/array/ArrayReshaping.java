@@ -165,7 +165,8 @@ public final class ArrayReshaping {
             if (offsets != null && !Arrays.equals(offsets, packed.offsets)) {
               throw EngineException.of(
                   ErrorCode.SIZES_OF_ARRAYS_DONT_MATCH,
-                  "function arrayZip: argument %d has another size than argument 1",
+                  "function arrayZip: argument %d has another size than argument 1; all arrays"
+                      + " must have the same size",
                   columns.size() + 1);
             }
             offsets = packed.offsets;

@@ -171,7 +171,7 @@ public final class CollectionFunctions {
       if (index == 0 || from0 < 0 || from0 >= tuple.elements().size()) {
         throw EngineException.of(
             ErrorCode.NOT_FOUND_COLUMN_IN_BLOCK,
-            "element %d of %s, which has %d",
+            "there is no element %d in %s, which has %d elements",
             index,
             tuple.text(),
             tuple.elements().size());
@@ -224,7 +224,9 @@ public final class CollectionFunctions {
   private static Resolved map(Call call) {
     if (call.count() % 2 != 0) {
       throw EngineException.of(
-          ErrorCode.NUMBER_OF_ARGUMENTS_DOESNT_MATCH, "map takes keys and values in turn");
+          ErrorCode.NUMBER_OF_ARGUMENTS_DOESNT_MATCH,
+          "function map needs an even number of arguments: a key, its value, the next key,"
+              + " and so on");
     }
     List<Argument> keys = new ArrayList<>();
     List<Argument> values = new ArrayList<>();

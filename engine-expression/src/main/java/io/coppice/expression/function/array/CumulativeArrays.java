@@ -318,7 +318,7 @@ public final class CumulativeArrays {
     if (!body.type().withoutLowCardinality().equals(type)) {
       throw EngineException.of(
           ErrorCode.TYPE_MISMATCH,
-          "function arrayFold: the lambda gives %s, but the start value is %s; convert it",
+          "function arrayFold: the lambda returns %s, but the start value is %s; convert it",
           body.type().text(),
           type.text());
     }

@@ -61,7 +61,10 @@ public final class AccurateCasts {
     DataType to = target(call, 2).withoutNullable();
     if (to.isContainer()) {
       throw EngineException.of(
-          ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT, "%s: %s cannot be NULL", call.name(), to.text());
+          ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
+          "%s: the type %s cannot be Nullable",
+          call.name(),
+          to.text());
     }
     DataType from = call.type(0);
     AccurateConversions.orNull(

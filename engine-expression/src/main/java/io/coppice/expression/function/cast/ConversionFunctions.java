@@ -321,7 +321,9 @@ public final class ConversionFunctions {
     long scale = call.count() > 1 ? call.constantLong(1) : 3;
     if (scale < 0 || scale > 9) {
       throw EngineException.of(
-          ErrorCode.ARGUMENT_OUT_OF_BOUND, "DateTime64 of scale %d, at most 9", scale);
+          ErrorCode.ARGUMENT_OUT_OF_BOUND,
+          "the scale of a DateTime64 is %d, expected at most 9",
+          scale);
     }
     Optional<String> zone =
         call.count() == 3
@@ -355,7 +357,7 @@ public final class ConversionFunctions {
     if (scale < 0 || scale > precision) {
       throw EngineException.of(
           ErrorCode.ARGUMENT_OUT_OF_BOUND,
-          "%s of scale %d, at most %d",
+          "%s: the scale is %d, expected at most %d",
           call.name(),
           scale,
           precision);
@@ -484,7 +486,10 @@ public final class ConversionFunctions {
     DataType from = call.type(0);
     if (from == PlainType.UUID || from == PlainType.IPV4 || from == PlainType.IPV6) {
       throw EngineException.of(
-          ErrorCode.NOT_IMPLEMENTED, "%s: no interval of %s", call.name(), from.text());
+          ErrorCode.NOT_IMPLEMENTED,
+          "%s: cannot make an interval from %s; pass a number",
+          call.name(),
+          from.text());
     }
     if (from.isInterval()) {
       return new Resolved(

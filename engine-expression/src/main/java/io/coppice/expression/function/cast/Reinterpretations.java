@@ -88,7 +88,7 @@ public final class Reinterpretations {
         || (type.isFixedString() && width != from.widthBytes())) {
       throw EngineException.of(
           ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
-          "function %s cannot take %s for %s",
+          "function %s cannot reinterpret %s as %s",
           call.name(),
           from.text(),
           type.text());

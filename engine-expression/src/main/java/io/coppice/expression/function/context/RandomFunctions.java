@@ -154,7 +154,7 @@ public final class RandomFunctions {
                 if (!(length >= 0 && length <= MAX_LENGTH)) {
                   throw EngineException.of(
                       ErrorCode.TOO_LARGE_STRING_SIZE,
-                      "function %s: a length of %s, it is 0 to %d",
+                      "function %s: the length is %s, expected 0 to %d",
                       call.name(),
                       length,
                       MAX_LENGTH);

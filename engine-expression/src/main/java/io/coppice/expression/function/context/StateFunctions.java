@@ -62,7 +62,9 @@ public final class StateFunctions {
               .orElseThrow(
                   () ->
                       EngineException.of(
-                          ErrorCode.BAD_ARGUMENTS, "%s is no number or string", parameter.text())));
+                          ErrorCode.BAD_ARGUMENTS,
+                          "the parameter %s must be a number or a string",
+                          parameter.text())));
     }
     List<DataType> types =
         call.arguments().stream().skip(1).map(one -> one.type().withoutLowCardinality()).toList();
@@ -97,7 +99,7 @@ public final class StateFunctions {
     if (!(call.type(0) instanceof AggregateType type)) {
       throw EngineException.of(
           ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
-          "finalizeAggregation of %s: it takes a state of an aggregate function",
+          "finalizeAggregation needs the state of an aggregate function, found %s",
           call.type(0).text());
     }
     DataType result = StateResults.type(type);

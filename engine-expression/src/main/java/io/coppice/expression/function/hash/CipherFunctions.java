@@ -90,7 +90,8 @@ public final class CipherFunctions {
     if (!name.matches() || (call.count() == 5 && !name.group(2).equals("gcm"))) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "function %s: the mode is as aes-256-cbc, with ecb, cbc, ofb, ctr, cfb, cfb8 or gcm; only gcm takes a fifth argument",
+          "function %s: the mode must be like aes-256-cbc, ending in ecb, cbc, ofb, ctr,"
+              + " cfb, cfb8 or gcm; only gcm takes a fifth argument",
           call.name());
     }
     int keyBytes = Integer.parseInt(name.group(1)) / 8;

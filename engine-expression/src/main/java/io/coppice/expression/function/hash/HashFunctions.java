@@ -287,7 +287,7 @@ public final class HashFunctions {
           if (buckets <= 0 || buckets > Integer.MAX_VALUE) {
             throw EngineException.of(
                 ErrorCode.BAD_ARGUMENTS,
-                "function %s: %d buckets, they are 1 to %d",
+                "function %s: the number of buckets is %d, expected 1 to %d",
                 call.name(),
                 buckets,
                 Integer.MAX_VALUE);
@@ -342,7 +342,8 @@ public final class HashFunctions {
       if (unproven(call.type(i))) {
         throw EngineException.of(
             ErrorCode.NOT_IMPLEMENTED,
-            "%s of %s is not supported: its value is not known to equal ClickHouse's",
+            "%s of %s is not supported: its value is not known to equal ClickHouse's;"
+                + " convert it to String first",
             call.name(),
             call.type(i).text());
       }

@@ -114,7 +114,8 @@ final class HashedBytes {
     } else {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "the hash of %s is not supported: its value is not known to equal ClickHouse's",
+          "the hash of %s is not supported: its value is not known to equal ClickHouse's;"
+              + " convert it to String first",
           type.name());
     }
   }

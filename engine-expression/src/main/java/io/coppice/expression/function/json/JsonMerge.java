@@ -75,7 +75,7 @@ public final class JsonMerge {
                       || objects.get(i).json.kind(node) != JsonScanner.Kind.OBJECT) {
                     throw EngineException.of(
                         ErrorCode.BAD_ARGUMENTS,
-                        "function %s: argument %d is no JSON object",
+                        "function %s: argument %d is not a JSON object",
                         call.name(),
                         i + 1);
                   }

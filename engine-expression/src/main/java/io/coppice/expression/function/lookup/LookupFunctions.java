@@ -94,7 +94,7 @@ public final class LookupFunctions {
                 () ->
                     EngineException.of(
                         ErrorCode.NOT_IMPLEMENTED,
-                        "function %s needs an open engine with %s",
+                        "function %s can only run in a query of an engine that has %s",
                         name,
                         first.text()));
     String table = first instanceof Expression.Identifier named ? named.name() : text(first);
@@ -220,7 +220,7 @@ public final class LookupFunctions {
     if (!expected.isEmpty() && !type.bare().text().replaceFirst("\\(.*", "").equals(expected)) {
       throw EngineException.of(
           ErrorCode.TYPE_MISMATCH,
-          "function %s: attribute %s has type %s",
+          "function %s: attribute %s has type %s, which this function does not return; use dictGet",
           name,
           attribute,
           type.text());

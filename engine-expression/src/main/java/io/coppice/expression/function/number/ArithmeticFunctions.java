@@ -273,7 +273,11 @@ public final class ArithmeticFunctions {
     }
     if (operation.shift() && Types.big(b)) {
       throw EngineException.of(
-          ErrorCode.NOT_IMPLEMENTED, "%s by %s is not supported by 26.7", call.name(), b.text());
+          ErrorCode.NOT_IMPLEMENTED,
+          "%s by a count of type %s is not supported, as in ClickHouse 26.7; convert the"
+              + " count to at most 64 bits",
+          call.name(),
+          b.text());
     }
     DataType result = resultType(operation, a, b, floating);
     if (result.isFloat()) {

@@ -67,8 +67,8 @@ final class DecimalArithmetic {
       if (a.isDecimal() && b.isDecimal() && scaleLeft() < scaleRight()) {
         throw EngineException.of(
             ErrorCode.ARGUMENT_OUT_OF_BOUND,
-            "%s of %s and %s: the scale of the divisor is more than that of the result; convert"
-                + " one",
+            "%s of %s and %s: the divisor has a larger scale than the result; convert the"
+                + " dividend to a larger scale",
             call.name(),
             a.text(),
             b.text());
@@ -109,7 +109,8 @@ final class DecimalArithmetic {
     if (scale > maximal.precision()) {
       throw EngineException.of(
           ErrorCode.ARGUMENT_OUT_OF_BOUND,
-          "%s of %s and %s: scale %d is more than %s holds",
+          "%s of %s and %s: the result's scale %d is more than the maximum %s; convert an"
+              + " operand to a smaller scale",
           call.name(),
           a.text(),
           b.text(),

@@ -219,7 +219,9 @@ final class IntegerArithmetic {
   static long magnitude(long divisor, DataType type) {
     if (Types.signed(type) && divisor == Long.MIN_VALUE >> 64 - type.widthBytes() * 8) {
       throw EngineException.of(
-          ErrorCode.ILLEGAL_DIVISION, "positive modulo by the least number of %s", type.text());
+          ErrorCode.ILLEGAL_DIVISION,
+          "positiveModulo by the smallest value of %s overflows; use a wider type",
+          type.text());
     }
     return Math.abs(divisor);
   }
@@ -319,7 +321,8 @@ final class IntegerArithmetic {
         }
         if (Math.abs(quotient) >= limit) {
           throw EngineException.of(
-              ErrorCode.ILLEGAL_DIVISION, "integer division gives too large a number");
+              ErrorCode.ILLEGAL_DIVISION,
+              "integer division gives a result that does not fit its type; use a wider type");
         }
         out[i] = (long) quotient;
       }

@@ -140,7 +140,9 @@ public final class ConcatFunctions {
       } else if (c == '{') {
         int end = pattern.indexOf('}', i);
         if (end < 0) {
-          throw EngineException.of(ErrorCode.BAD_ARGUMENTS, "format: '{' without '}'");
+          throw EngineException.of(
+              ErrorCode.BAD_ARGUMENTS,
+              "function format: the pattern has a '{' without a closing '}'");
         }
         String inside = pattern.substring(i + 1, end);
         int index;
@@ -158,7 +160,10 @@ public final class ConcatFunctions {
               ErrorCode.BAD_ARGUMENTS, "format: '{}' and numbers cannot be mixed");
         }
         if (index + 1 >= call.count()) {
-          throw EngineException.of(ErrorCode.BAD_ARGUMENTS, "format: no argument %d", index);
+          throw EngineException.of(
+              ErrorCode.BAD_ARGUMENTS,
+              "function format: the pattern refers to argument %d, which is not given",
+              index);
         }
         texts.add(constant(text));
         text.setLength(0);

@@ -33,7 +33,7 @@ public final class ErrorNames {
     DataType type = call.type(0);
     if (!type.isInteger() && !type.isFloat()) {
       throw EngineException.of(
-          ErrorCode.BAD_ARGUMENTS, "errorCodeToName of %s: it takes a number", type.text());
+          ErrorCode.BAD_ARGUMENTS, "errorCodeToName needs a number, found %s", type.text());
     }
     Map<Long, byte[]> names = read();
     byte[] none = {};

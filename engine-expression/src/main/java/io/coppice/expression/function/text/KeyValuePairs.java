@@ -42,7 +42,8 @@ public final class KeyValuePairs {
         || betweenPairs[given[2][0] & 0xFF]) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "function %s: the delimiter of keys and the quote are one byte each, and all delimiters differ",
+          "function %s: the delimiter between key and value and the quote must be one byte"
+              + " each, and all delimiters must differ",
           call.name());
     }
     assignment = (char) (given[0][0] & 0xFF);

@@ -150,7 +150,7 @@ public final class ReadableFunctions {
     if (digits < 0 || digits > most) {
       throw EngineException.of(
           ErrorCode.CANNOT_PRINT_FLOAT_OR_DOUBLE_NUMBER,
-          "function %s: %d digits, it takes 0 to %d",
+          "function %s: the number of digits is %d, expected 0 to %d",
           call.name(),
           digits,
           most);
@@ -284,7 +284,7 @@ public final class ReadableFunctions {
                 if (!(most >= 1 && most <= 1000)) {
                   throw EngineException.of(
                       ErrorCode.ARGUMENT_OUT_OF_BOUND,
-                      "function bar: a width of %s, it is 1 to 1000",
+                      "function bar: the width is %s, expected 1 to 1000",
                       most);
                 }
                 double value = values[args[0].at(row)];

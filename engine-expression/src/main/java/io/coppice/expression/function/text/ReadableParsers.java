@@ -108,7 +108,7 @@ public final class ReadableParsers {
                     if (invalid[row] && !lenient) {
                       throw EngineException.of(
                           ErrorCode.CANNOT_PARSE_TEXT,
-                          "function %s: '%.100s' is no size of less than 16 EiB, such as 1.5 KiB",
+                          "function %s: '%.100s' is not a size of less than 16 EiB, such as 1.5 KiB",
                           call.name(),
                           text(args[0], row));
                     }
@@ -126,7 +126,7 @@ public final class ReadableParsers {
       if (!span.region(at, text.length()).lookingAt() || !UNIT_SECONDS.containsKey(span.group(2))) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
-            "function parseTimeDelta: '%.100s' is no duration, such as 1h 30m",
+            "function parseTimeDelta: '%.100s' is not a duration, such as 1h 30m",
             text);
       }
       seconds += Double.parseDouble(span.group(1)) * UNIT_SECONDS.get(span.group(2));

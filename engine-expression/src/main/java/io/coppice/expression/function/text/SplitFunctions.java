@@ -279,7 +279,7 @@ public final class SplitFunctions {
                 if (group < 0 || group > regex.groupCount()) {
                   throw EngineException.of(
                       ErrorCode.INDEX_OF_POSITIONAL_ARGUMENT_IS_OUT_OF_RANGE,
-                      "function regexpExtract: group %d of %d",
+                      "function regexpExtract: group %d was asked for, but the expression has only %d",
                       group,
                       regex.groupCount());
                 }

@@ -325,7 +325,7 @@ public final class StringFunctions {
                     || times * strings.length(row) > MAX_REPEATED) {
                   throw EngineException.of(
                       ErrorCode.TOO_LARGE_STRING_SIZE,
-                      "repeat: %s times is too often",
+                      "function repeat: the count %s is too large",
                       Long.toUnsignedString(times));
                 }
                 cycle(
@@ -385,7 +385,7 @@ public final class StringFunctions {
           wanted < 0
               ? ErrorCode.INDEX_OF_POSITIONAL_ARGUMENT_IS_OUT_OF_RANGE
               : ErrorCode.TOO_LARGE_STRING_SIZE,
-          "function %s: a length of %d, it is 0 to %d",
+          "function %s: the length is %d, expected 0 to %d",
           call.name(),
           wanted,
           MAX_PADDED);

@@ -89,7 +89,9 @@ public final class TextEdits {
           TextArguments.strings(call, 2);
           if (call.constantBytes(1).length != 1) {
             throw EngineException.of(
-                ErrorCode.BAD_ARGUMENTS, "function %s appends one byte", call.name());
+                ErrorCode.BAD_ARGUMENTS,
+                "function %s: the second argument must be a single byte",
+                call.name());
           }
           byte last = call.constantBytes(1)[0];
           return new Resolved(
@@ -267,7 +269,7 @@ public final class TextEdits {
     if (Math.max(a.length, b.length) > MAX_COMPARED) {
       throw EngineException.of(
           ErrorCode.TOO_LARGE_STRING_SIZE,
-          "editDistance compares strings of a length of up to %d",
+          "editDistance can compare only strings of a length of up to %d",
           MAX_COMPARED);
     }
     int[] costs = Offsets.first(b.length + 1);
@@ -299,7 +301,8 @@ public final class TextEdits {
         || IntStream.concat(Arrays.stream(old), Arrays.stream(fresh)).anyMatch(unit -> unit < 0)) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "function %s: the last two arguments must be %s, and the last not longer",
+          "function %s: the last two arguments must be %s, and the last must not be longer"
+              + " than the one before it",
           call.name(),
           characters ? "UTF-8" : "ASCII");
     }

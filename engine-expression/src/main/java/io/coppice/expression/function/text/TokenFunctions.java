@@ -153,7 +153,8 @@ public final class TokenFunctions {
     if (!isWord(given)) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "%s: the token '%s' has a byte that separates tokens",
+          "%s: the token '%s' has a byte that separates tokens; search for one word at a"
+              + " time, or use LIKE",
           call.name(),
           call.constantText(1));
     }

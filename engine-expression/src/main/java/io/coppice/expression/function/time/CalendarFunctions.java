@@ -507,7 +507,7 @@ public final class CalendarFunctions {
     if (scale < 0 || scale > 9) {
       throw EngineException.of(
           ErrorCode.ARGUMENT_OUT_OF_BOUND,
-          "function %s: scale %d, it is 0 to 9",
+          "function %s: scale %d, expected 0 to 9",
           call.name(),
           scale);
     }

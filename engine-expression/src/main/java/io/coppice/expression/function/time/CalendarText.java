@@ -70,7 +70,10 @@ public final class CalendarText {
     long mode = call.count() > 1 ? call.constantLong(1) : 0;
     if (mode < 0 || mode > 9) {
       throw EngineException.of(
-          ErrorCode.ARGUMENT_OUT_OF_BOUND, "function %s: mode %d, it is 0 to 9", call.name(), mode);
+          ErrorCode.ARGUMENT_OUT_OF_BOUND,
+          "function %s: mode %d, expected 0 to 9",
+          call.name(),
+          mode);
     }
     boolean monday = (mode & 1) != 0;
     int daysInFirstWeek = mode >= 8 ? 1 : monday == ((mode & 4) == 0) ? 4 : 7;

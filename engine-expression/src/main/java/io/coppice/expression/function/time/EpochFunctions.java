@@ -61,7 +61,9 @@ public final class EpochFunctions {
         ticks -> {
           if (Math.multiplyHigh(ticks, power.value) != (ticks * power.value) >> 63) {
             throw EngineException.of(
-                ErrorCode.DECIMAL_OVERFLOW, "function %s: Int64 overflows", call.name());
+                ErrorCode.DECIMAL_OVERFLOW,
+                "function %s: the result does not fit into Int64",
+                call.name());
           }
           return ticks * power.value;
         };

@@ -64,7 +64,9 @@ final class TimeFormat {
       char c = format.charAt(i);
       if (c == '%' && i + 1 == format.length()) {
         throw EngineException.of(
-            ErrorCode.BAD_ARGUMENTS, "function %s: the format ends in %%", call.name());
+            ErrorCode.BAD_ARGUMENTS,
+            "function %s: the format ends in a single %%, without a specifier after it",
+            call.name());
       }
       char specifier = c == '%' ? format.charAt(++i) : '%';
       if (specifier == '%') {

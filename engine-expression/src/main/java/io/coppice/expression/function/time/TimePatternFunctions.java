@@ -163,7 +163,7 @@ public final class TimePatternFunctions {
                     if (invalid[row] && !lenient && !texts.isNull(row)) {
                       throw EngineException.of(
                           ErrorCode.CANNOT_PARSE_DATETIME,
-                          "function %s: '%.100s' is no %s of the format '%s'",
+                          "function %s: '%.100s' cannot be read as %s with the format '%s'",
                           call.name(),
                           ByteText.of(texts.get(row)),
                           type.text(),

@@ -334,7 +334,8 @@ public final class AddressFunctions {
     long mapped = call.constantLong(2);
     if (Math.min(plain, mapped) < 0 || Math.max(plain, mapped) > 16) {
       throw EngineException.of(
-          ErrorCode.ARGUMENT_OUT_OF_BOUND, "function cutIPv6: an address has 16 bytes to cut");
+          ErrorCode.ARGUMENT_OUT_OF_BOUND,
+          "function cutIPv6: at most 16 bytes can be cut from an address");
     }
     return new Resolved(
         PlainType.STRING,

@@ -51,7 +51,10 @@ public final class EventPattern {
       } else if (found.group(3) != null) {
         int number = Integer.parseInt(found.group(3));
         if (number < 1 || number > conditions) {
-          throw EngineException.of(ErrorCode.BAD_ARGUMENTS, "there is no condition %d", number);
+          throw EngineException.of(
+              ErrorCode.BAD_ARGUMENTS,
+              "the pattern of events refers to condition %d, which is not given",
+              number);
         }
         elements.add(new Element(1L << number - 1, null, false));
       } else {
@@ -180,7 +183,8 @@ public final class EventPattern {
         }
         if (--triesLeft < 0) {
           throw new EngineException(
-              ErrorCode.TOO_SLOW, "the pattern of events takes too many tries; simplify it");
+              ErrorCode.TOO_SLOW,
+              "the pattern of events needs too many steps to match; simplify it");
         }
       }
       return event;

@@ -49,7 +49,8 @@ public final class LogarithmicBins implements Sketch {
   public void add(double value, long weight) {
     double size = Math.abs(value);
     if (size > Double.MAX_VALUE / gamma) {
-      throw EngineException.of(ErrorCode.BAD_ARGUMENTS, "quantileDD has no bin for %s", value);
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS, "quantileDD cannot store the value %s", value);
     }
     if (size > Double.MIN_NORMAL * gamma) {
       count(value > 0 ? positive : negative, bin(size), (double) weight);
@@ -83,7 +84,7 @@ public final class LogarithmicBins implements Sketch {
     } else if (Math.abs(gamma - other.gamma) > 1e-12 * gamma) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "states of quantileDD with different accuracies are not merged");
+          "states of quantileDD with different accuracies cannot be merged");
     }
     positive.addAll(other.positive, true);
     negative.addAll(other.negative, true);

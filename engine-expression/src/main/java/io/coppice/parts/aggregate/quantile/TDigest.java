@@ -253,7 +253,10 @@ public final class TDigest implements Sketch {
       float weight = Float.intBitsToFloat(from.u32());
       if (Float.isNaN(mean) || !(weight > 0)) {
         throw EngineException.of(
-            ErrorCode.INCORRECT_DATA, "a t-digest with %s values of %s", weight, mean);
+            ErrorCode.INCORRECT_DATA,
+            "a state of a t-digest is damaged: it has %s values of %s",
+            weight,
+            mean);
       }
       addCentroid(mean, weight);
     }

@@ -242,7 +242,9 @@ public final class HashCounter {
       read.ranks = HyperLogLog.read(form.precision(), form.hashBits(), from);
     } else {
       throw EngineException.of(
-          ErrorCode.INCORRECT_DATA, "a state of uniqCombined or uniqHLL12 of kind %d", kind);
+          ErrorCode.INCORRECT_DATA,
+          "a state of uniqCombined or uniqHLL12 has the unknown kind %d",
+          kind);
     }
     return read;
   }

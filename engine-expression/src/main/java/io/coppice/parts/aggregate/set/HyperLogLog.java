@@ -113,7 +113,9 @@ final class HyperLogLog {
     }
     if ((faults & ByteScans.HIGH_BITS) != 0) {
       throw EngineException.of(
-          ErrorCode.INCORRECT_DATA, "a HyperLogLog with a rank above %d", read.highest());
+          ErrorCode.INCORRECT_DATA,
+          "a state of HyperLogLog is damaged: it has a rank above %d",
+          read.highest());
     }
     from.skip(4L * (read.highest() + 1) + (precision < 16 ? 2 : 4)); // they are counted again
     return read;

@@ -216,7 +216,9 @@ final class RoaringSet {
     long count = from.u64();
     if (count < 0 || count > from.remaining()) {
       throw EngineException.of(
-          ErrorCode.INCORRECT_DATA, "a Roaring bitmap with a wrong count of sets: %d", count);
+          ErrorCode.INCORRECT_DATA,
+          "a Roaring bitmap is damaged: it has a wrong count of sets, %d",
+          count);
     }
     for (long i = 0; i < count; i++) {
       read.merge(from.u32(), RoaringBytes.readChecked(from));
