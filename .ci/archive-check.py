@@ -54,6 +54,7 @@ def run(archive, name, setup, steps):
         out.seek(0)
         errors.seek(0)
         printed, complaints = out.read(), errors.read()
+    complaints += "".join(f"{log.name}:\n{log.read_text()}" for log in Path(work).glob("*/*.log"))
     shutil.rmtree(work)
     expected = "".join(f"--\n{text}" for _, text in steps)
     if printed != expected:

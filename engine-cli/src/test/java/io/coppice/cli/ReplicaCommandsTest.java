@@ -52,7 +52,7 @@ class ReplicaCommandsTest {
                       "--setting=max_partitions_per_insert_block=1",
                       rows)
                   .err())
-          .contains("expected at most 1");
+          .contains("at most 1 are allowed");
       assertThat(Cli.run("load", hosts, "--table-path=/t", rows, place.resolve("none.csv")).err())
           .contains("none.csv is not a readable file", "nothing was loaded");
       Path empty = Files.createFile(place.resolve("empty.csv"));

@@ -101,7 +101,7 @@ class StorageSectionTest {
         "disks: {d: {type: s3, credentials_provider: instance, S3}}|cannot be used with",
         "disks: {d: {type: s3, URL, credentials_provider: vault}}|environment, profile",
         "disks: {d: {type: s3, URL, session_token: made-up-token}}|needs access_key_id",
-        "disks: {d: {type: s3, URL, profile: tables}}|profile needs a credentials_provider",
+        "disks: {d: {type: s3, URL, profile: tables}}|with a matching credentials_provider",
         "disks: {d: {type: s3, URL, credentials_provider: instance, credentials_endpoint: a}}|a URL",
         "disks: {d: {type: s3, server_side_encryption_kms_key_id: made-up-secret, S3}}|kms_key_id",
         "disks: {d: {type: s3, endpoint: 'http://me:made-up-secret@127.0.0.1:1/b/'}}|endpoint",

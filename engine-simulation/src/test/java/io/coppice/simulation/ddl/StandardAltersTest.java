@@ -59,27 +59,20 @@ class StandardAltersTest {
             grid.c,
             "ALTER TABLE t MODIFY COLUMN v Nullable(Decimal(14, 2)), ADD CONSTRAINT c CHECK n > 0",
             "INSERT INTO t VALUES (1000, 1.25, 1, 'a')");
+        assertFails(grid, alter + "UPDATE v = v * 2 WHERE true", "the statement was checked");
         assertFails(
-            grid, alter + "UPDATE v = v * 2 WHERE true", "changed since the statement was checked");
+            grid, "UPDATE t ON CLUSTER grid SET n = -1 WHERE true", "the statement was checked");
         assertFails(
-            grid,
-            "UPDATE t ON CLUSTER grid SET n = -1 WHERE true",
-            "changed since the statement was checked");
-        assertFails(
-            grid,
-            "DELETE FROM t ON CLUSTER grid WHERE v + 1 = 2",
-            "changed since the statement was checked");
-        assertFails(grid, alter + "CLEAR COLUMN n", "changed since the statement was checked");
+            grid, "DELETE FROM t ON CLUSTER grid WHERE v + 1 = 2", "the statement was checked");
+        assertFails(grid, alter + "CLEAR COLUMN n", "the statement was checked");
         String view = "CREATE OR REPLACE VIEW w ON CLUSTER grid AS SELECT ";
-        assertFails(grid, view + "v * 2 AS x FROM t", "changed since the statement was checked");
+        assertFails(grid, view + "v * 2 AS x FROM t", "the statement was checked");
         assertFails(
             grid,
             "CREATE TABLE u ON CLUSTER grid AS SELECT v * 2 AS x FROM t",
-            "changed since the statement was checked");
+            "the statement was checked");
         assertFails(
-            grid,
-            alter + "DELETE WHERE n IN (SELECT v * 1 FROM t)",
-            "changed since the statement was checked");
+            grid, alter + "DELETE WHERE n IN (SELECT v * 1 FROM t)", "the statement was checked");
         grid.sql(
             grid.a,
             ON,
@@ -352,7 +345,7 @@ class StandardAltersTest {
               return engine;
             });
       }
-      assertFails(grid, ATTACH, "column z, whose default");
+      assertFails(grid, ATTACH, "column z, and another replica");
     }
   }
 
