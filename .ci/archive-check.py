@@ -4,6 +4,7 @@
 
 It follows the links of all pages, and runs the commands of examples/README.md and of the tutorial.
 Without --servers, the tutorial ends before the first step that names a port.
+The java on the PATH must be that of a JDK.
 """
 
 import os
@@ -36,8 +37,7 @@ def run(archive, name, setup, steps):
     """Runs the steps in one shell that begins in the archive, and compares what they print."""
     assert steps, f"{name} has no commands"
     work = tempfile.mkdtemp()
-    java = Path(os.environ["JAVA_HOME"], "bin")
-    environment = {**os.environ, "TMPDIR": work, "PATH": f"{java}{os.pathsep}{os.environ['PATH']}"}
+    environment = {**os.environ, "TMPDIR": work}
     environment.pop("CLASSPATH", None)
     script = "trap 'echo \"failed: $BASH_COMMAND\"' ERR\n" + setup + "".join(f"echo --\n{step}" for step, _ in steps)
     with open(Path(work, "out"), "w+", encoding="utf-8") as out, open(Path(work, "errors"), "w+") as errors:
