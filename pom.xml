@@ -761,7 +761,7 @@
                     <exclude>org.lz4:*</exclude>
                     <exclude>log4j:log4j</exclude>
                   </excludes>
-                  <message>org.lz4 has the same packages as at.yawk.lz4 but other bytes; see docs/ARCHITECTURE.md.</message>
+                  <message>org.lz4 has the same packages as at.yawk.lz4 but other bytes; see docs/development/design-choices.md.</message>
                 </bannedDependencies>
               </rules>
             </configuration>

@@ -133,7 +133,7 @@ class DocumentsTest {
 
   @Test
   void theMapNamesEveryPackage() throws IOException {
-    String map = Files.readString(ROOT.resolve("docs/ARCHITECTURE.md"));
+    String map = Files.readString(ROOT.resolve("docs/development/packages.md"));
     List<String> packages = new ArrayList<>();
     try (Stream<Path> modules = Files.list(ROOT)) {
       for (Path module : modules.sorted().toList()) {
@@ -156,7 +156,7 @@ class DocumentsTest {
     while (names.find()) {
       named.add(names.group(1));
     }
-    assertThat(packages).as("packages that docs/ARCHITECTURE.md does not name").isSubsetOf(named);
+    assertThat(packages).as("packages that packages.md does not name").isSubsetOf(named);
     System.out.printf("docs: %s packages on the map%n", packages.size());
   }
 
