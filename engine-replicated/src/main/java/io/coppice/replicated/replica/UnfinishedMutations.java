@@ -182,7 +182,7 @@ public final class UnfinishedMutations {
               ErrorCode.NO_REPLICA_HAS_PART,
               "%s has changed a column that an unfinished mutation uses, so this replica must"
                   + " fetch the mutated parts from a replica that has finished the mutation, such as"
-                  + " %s. If none is left, see docs/sql/mutations.md",
+                  + " %s. If none is left, see docs/sql/mutations.md#lagging-replicas",
               command.text(),
               pending.get(i).sourceReplica());
         }

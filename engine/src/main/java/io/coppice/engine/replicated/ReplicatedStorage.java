@@ -1163,7 +1163,7 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
           "an insert that is running on another replica may not know column %s, and its"
-              + " rows would get a missing or non-constant default; pause the inserts on all"
+              + " rows would get a default that is missing or not constant; pause the inserts on all"
               + " replicas, and then run the statement with %s = 1",
           column.name(),
           ChangeKeys.COPPICE_ALLOW_VALUE_LOSS);
