@@ -180,7 +180,10 @@ public final class BytesTable {
     if (needed > bytes.length) {
       if (needed > MAX_BYTES) {
         throw EngineException.of(
-            ErrorCode.MEMORY_LIMIT_EXCEEDED, "keys of %d bytes exceed the limit of 2 GiB", needed);
+            ErrorCode.MEMORY_LIMIT_EXCEEDED,
+            "the keys of a hash table take %d bytes, more than the limit of 2 GiB; group or"
+                + " join by shorter keys, or filter the rows",
+            needed);
       }
       bytes = Heap.copyOf(bytes, (int) Math.min(MAX_BYTES, Math.max(needed, 2L * bytes.length)));
     }

@@ -14,7 +14,10 @@ final class TableSlots {
   static long[] doubled(long[] slots) {
     if (slots.length == MAX_SLOTS) {
       throw EngineException.of(
-          ErrorCode.MEMORY_LIMIT_EXCEEDED, "a hash table has more than %d keys", MAX_SLOTS / 8 * 5);
+          ErrorCode.MEMORY_LIMIT_EXCEEDED,
+          "a hash table has more than %d keys, which is the limit; filter the rows, or"
+              + " split the query",
+          MAX_SLOTS / 8 * 5);
     }
     return Heap.longs(slots.length * 2);
   }

@@ -120,7 +120,7 @@ final class FrameSource extends Source {
     if (offset < 0 || offset > fileBytes || inFrame < 0) {
       throw EngineException.of(
           ErrorCode.CORRUPTED_DATA,
-          "%s: a mark points to %d+%d, the file has %d bytes",
+          "%s: a mark points to %d+%d, the file has %d bytes; the part is damaged",
           name,
           offset,
           inFrame,
@@ -191,7 +191,7 @@ final class FrameSource extends Source {
         if (skipInNext > size) {
           throw EngineException.of(
               ErrorCode.CORRUPTED_DATA,
-              "%s: a mark points to byte %d of the frame at %d, which has %d",
+              "%s: a mark points to byte %d of the frame at %d, which has %d; the part is damaged",
               name,
               skipInNext,
               frameOffset,
@@ -207,7 +207,7 @@ final class FrameSource extends Source {
     if (skipInNext > 0) {
       throw EngineException.of(
           ErrorCode.CORRUPTED_DATA,
-          "%s: a mark points to byte %d past the end of the file at %d",
+          "%s: a mark points to byte %d past the end of the file at %d; the part is damaged",
           name,
           skipInNext,
           fileBytes);
@@ -320,7 +320,11 @@ final class FrameSource extends Source {
       int n = file.read(at, raw);
       if (n <= 0) {
         throw EngineException.of(
-            ErrorCode.CANNOT_READ_ALL_DATA, "%s ends at %d, expected %d", name, at, fileBytes);
+            ErrorCode.CANNOT_READ_ALL_DATA,
+            "%s ends at %d, expected %d; the part is damaged",
+            name,
+            at,
+            fileBytes);
       }
       whole.update(rawAddress, n);
       at += n;
@@ -362,7 +366,7 @@ final class FrameSource extends Source {
     if (rawBytes < bytes) {
       throw EngineException.of(
           ErrorCode.CANNOT_READ_ALL_DATA,
-          "%s: read %d bytes at %d, expected %d",
+          "%s: read %d bytes at %d, expected %d; the part is damaged",
           name,
           rawBytes,
           nextFrame,

@@ -499,7 +499,7 @@ public final class LoadedPart {
     if (size != null && size > limitBytes) {
       throw EngineException.of(
           ErrorCode.TOO_LARGE_SIZE_COMPRESSED,
-          "%s has %d bytes, at most %d are read of such a file",
+          "%s has %d bytes, but such a file may have at most %d",
           file,
           size,
           limitBytes);
@@ -580,7 +580,7 @@ public final class LoadedPart {
       if (size == null) {
         throw EngineException.of(
             ErrorCode.FILE_DOESNT_EXIST,
-            "%s is listed in checksums.txt and not there",
+            "%s is listed in checksums.txt, but is missing",
             listed.getKey());
       }
       if (size != listed.getValue().sizeBytes()) {
@@ -620,7 +620,7 @@ public final class LoadedPart {
         if (!columns.containsKey(column.name())) {
           throw EngineException.of(
               ErrorCode.CORRUPTED_DATA,
-              "%s names column %s, which is not in %s",
+              "%s names column %s, which is not in %s; the part is damaged",
               SerializationFile.NAME,
               column.name(),
               ColumnsFile.NAME);
@@ -662,7 +662,8 @@ public final class LoadedPart {
         return file;
       }
     }
-    throw EngineException.of(ErrorCode.NO_FILE_IN_DATA_PART, "no file of marks of any column");
+    throw EngineException.of(
+        ErrorCode.NO_FILE_IN_DATA_PART, "the part has no marks file for any column");
   }
 
   private Optional<String> firstStream(String column, DataType type) {
@@ -732,7 +733,7 @@ public final class LoadedPart {
     if (index == null) {
       throw EngineException.of(
           ErrorCode.CORRUPTED_DATA,
-          "%s lacks the stream %s",
+          "%s lacks the stream %s; the part is damaged",
           ColumnsSubstreamsFile.NAME,
           stream.name());
     }
@@ -795,7 +796,7 @@ public final class LoadedPart {
     if (substreams.isEmpty()) {
       throw EngineException.of(
           ErrorCode.NO_FILE_IN_DATA_PART,
-          "no %s, which says what the marks in data.mrk4 are of",
+          "the part lacks %s, which describes the marks in data.mrk4",
           ColumnsSubstreamsFile.NAME);
     }
     for (ColumnsSubstreamsFile.Column column :
@@ -830,7 +831,7 @@ public final class LoadedPart {
         if (!files.containsKey(file)) {
           throw EngineException.of(
               ErrorCode.NO_FILE_IN_DATA_PART,
-              "no %s.bin, which column %s of type %s in %s needs",
+              "the part lacks %s.bin, which column %s of type %s in %s needs",
               stream,
               column.getKey(),
               column.getValue().text(),
@@ -856,8 +857,8 @@ public final class LoadedPart {
     if (streams != null) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "part %s: %s gives column %s of type %s the streams %s, which are not read; leave this"
-              + " column out, the others are readable",
+          "part %s: %s gives column %s of type %s the streams %s, which Coppice cannot"
+              + " read; select only the other columns",
           name,
           ColumnsSubstreamsFile.NAME,
           column,
@@ -878,7 +879,7 @@ public final class LoadedPart {
     if (!names.equals(List.copyOf(columns.keySet()))) {
       throw EngineException.of(
           ErrorCode.LOGICAL_ERROR,
-          "%s has %d columns, which are not the %d of %s",
+          "%s has %d columns, which are not the %d of %s; the part is damaged",
           ColumnsSubstreamsFile.NAME,
           names.size(),
           columns.size(),
@@ -903,7 +904,7 @@ public final class LoadedPart {
           }
           throw EngineException.of(
               ErrorCode.LOGICAL_ERROR,
-              "%s gives column %s the streams %s, expected %s by its type %s",
+              "%s gives column %s the streams %s, expected %s by its type %s; the part is damaged",
               ColumnsSubstreamsFile.NAME,
               column.name(),
               column.streams(),
@@ -938,7 +939,7 @@ public final class LoadedPart {
     }
     throw EngineException.of(
         ErrorCode.NO_FILE_IN_DATA_PART,
-        "no %s, and no column of fixed width to tell the number of rows from",
+        "the part lacks %s, and has no column of fixed width that would tell its number of rows",
         CountFile.NAME);
   }
 
@@ -973,7 +974,7 @@ public final class LoadedPart {
     if (starts[count] != rowCount) {
       throw EngineException.of(
           ErrorCode.CORRUPTED_DATA,
-          "the granules of %s have %d rows, expected %d by %s",
+          "the granules of %s have %d rows, expected %d by %s; the part is damaged",
           file,
           starts[count],
           rowCount,
@@ -1006,7 +1007,7 @@ public final class LoadedPart {
     if (!fits) {
       throw EngineException.of(
           ErrorCode.CORRUPTED_DATA,
-          "%s does not have the granules that other files of the part have",
+          "%s does not have the granules that other files of the part have; the part is damaged",
           file);
     }
     return marks;

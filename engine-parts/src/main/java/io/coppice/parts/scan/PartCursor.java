@@ -460,7 +460,8 @@ final class PartCursor implements AutoCloseable {
       if (!ArrowMapping.sameBytes(type, wanted)) {
         throw EngineException.of(
             ErrorCode.TYPE_MISMATCH,
-            "part %s: %s has column %s as %s, the table as %s; reading does not convert",
+            "part %s: %s has column %s as %s, but the table has it as %s, and a scan does"
+                + " not convert types",
             part.name(),
             ColumnsFile.NAME,
             column,
@@ -623,7 +624,7 @@ final class PartCursor implements AutoCloseable {
               () ->
                   EngineException.of(
                       ErrorCode.NO_FILE_IN_DATA_PART,
-                      "no %s.bin, which column %s needs beside its other files",
+                      "the part lacks %s.bin, which column %s needs beside its other files",
                       stream.name(),
                       column));
     }

@@ -170,7 +170,7 @@ final class PrimaryKeys implements AutoCloseable {
     if (row < granules || !in.atEnd()) {
       throw EngineException.of(
           ErrorCode.CORRUPTED_DATA,
-          "%s has %s keys, expected %d as there are granules",
+          "%s has %s keys, expected %d as there are granules; the part is damaged",
           file,
           row < granules ? Integer.toString(row) : "more than " + row,
           granules);

@@ -90,7 +90,7 @@ public record SkipIndexFile(byte[] bytes, String name) {
     if (in.remaining() > 0) {
       throw EngineException.of(
           ErrorCode.CORRUPTED_DATA,
-          "%s: %d bytes after the %d blocks that %d granules have",
+          "%s: %d bytes after the %d blocks that %d granules have; the part is damaged",
           found.get().name(),
           in.remaining(),
           blocks,

@@ -54,8 +54,8 @@ record Structures(Optional<TableDefinition> table) {
           && table.get().columns().stream().noneMatch(c -> part.holds(c.name()))) {
         throw EngineException.of(
             ErrorCode.INCOMPATIBLE_COLUMNS,
-            "part %s has none of the columns of table %s: it has %s, the table %s; is it a part of"
-                + " another table?",
+            "part %s has none of the columns of table %s: it has %s, the table %s; check"
+                + " that the part belongs to this table",
             part.name(),
             table.get().name(),
             few(part.columns().keySet()),
@@ -73,8 +73,8 @@ record Structures(Optional<TableDefinition> table) {
       if (table.isEmpty()) {
         throw EngineException.of(
             ErrorCode.THERE_IS_NO_COLUMN,
-            "part %s has no column %s, which others have; it has %s. Give the table's CREATE TABLE,"
-                + " which says what stands in for it, or leave the column out",
+            "part %s has no column %s, which other parts have; it has %s. Give the table's"
+                + " CREATE TABLE, which has the column's default, or leave the column out",
             part.name(),
             column,
             few(part.columns().keySet()));
@@ -90,8 +90,8 @@ record Structures(Optional<TableDefinition> table) {
     if (!alias && !stored.equals(wanted) && !fits) {
       throw EngineException.of(
           ErrorCode.TYPE_MISMATCH,
-          "part %s: %s has column %s as %s, table %s as %s; reading does not convert. Give the"
-              + " CREATE TABLE that the part was written with",
+          "part %s: %s has column %s as %s, but table %s has it as %s, and a scan does not"
+              + " convert types. Give the CREATE TABLE that the part was written with",
           part.name(),
           ColumnsFile.NAME,
           column,

@@ -223,7 +223,7 @@ public final class TextIndexFiles implements TextIndexReader.Files, Closeable {
   private EngineException outside(String pointing, String file, long offset) {
     return EngineException.of(
         ErrorCode.CORRUPTED_DATA,
-        "%s points to a block at %d of %s, which has %d bytes",
+        "%s points to a block at %d of %s, which has %d bytes; the part is damaged",
         pointing,
         offset,
         file,
@@ -242,7 +242,7 @@ public final class TextIndexFiles implements TextIndexReader.Files, Closeable {
       if (file.read(at, bytes) <= 0) {
         throw EngineException.of(
             ErrorCode.CANNOT_READ_ALL_DATA,
-            "%s ends at %d, expected %d",
+            "%s ends at %d, expected %d; the part is damaged",
             name,
             at,
             part.files().get(name));

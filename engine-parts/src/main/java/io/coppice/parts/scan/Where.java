@@ -130,6 +130,7 @@ public final class Where {
     if (value instanceof CharSequence text) {
       return new Literal.StringLiteral(text.toString());
     }
-    throw new IllegalArgumentException("a condition on a value of " + value.getClass());
+    throw new IllegalArgumentException(
+        "a condition cannot compare with a value of " + value.getClass());
   }
 }

@@ -178,7 +178,7 @@ public final class ArrayJoinRows extends ColumnRows {
       if (lists.get(i).bounds.length(at) != size) {
         throw EngineException.of(
             ErrorCode.SIZES_OF_ARRAYS_DONT_MATCH,
-            "ARRAY JOIN: %s has %d elements in a row, and %s has %d",
+            "ARRAY JOIN needs arrays of equal size in each row, but %s has %d elements and %s has %d",
             arrays.get(0).text(),
             size,
             arrays.get(i).text(),

@@ -100,7 +100,8 @@ public record FillAxis(
         : whole.bitLength() >= bits) {
       throw EngineException.of(
           ErrorCode.INVALID_WITH_FILL_EXPRESSION,
-          "WITH FILL comes to %s, which the type %s does not hold",
+          "WITH FILL reaches the value %s, which is outside the type %s; give a bound with"
+              + " TO, or use a wider type",
           whole,
           type.text());
     }
@@ -119,7 +120,7 @@ public record FillAxis(
     if (!before(value, next)) {
       throw EngineException.of(
           ErrorCode.INVALID_WITH_FILL_EXPRESSION,
-          "the STEP of WITH FILL does not move %s on",
+          "the STEP of WITH FILL does not advance the value %s; use a larger step",
           value);
     }
     return next;

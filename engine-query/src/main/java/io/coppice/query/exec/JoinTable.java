@@ -218,7 +218,8 @@ public final class JoinTable implements AutoCloseable {
         || limits.bytes() > 0 && bytesRead > limits.bytes()) {
       throw new EngineException(
           ErrorCode.SET_SIZE_LIMIT_EXCEEDED,
-          "JOIN: the build side exceeds max_rows_in_join or max_bytes_in_join");
+          "JOIN: the side that is held in memory exceeds max_rows_in_join or"
+              + " max_bytes_in_join; filter that side, or raise the setting");
     }
     if (spilled == null && rowsRead > MAX_ROWS) {
       throw EngineException.of(

@@ -225,14 +225,15 @@ public final class ReadProgress {
     if (mostRows > 0 && rows() > mostRows) {
       throw EngineException.of(
           ErrorCode.TOO_MANY_ROWS,
-          "the query reads more than %s = %d rows",
+          "the query reads more than %s = %d rows; filter by the table's key, or raise that setting",
           LimitKeys.MAX_ROWS_TO_READ,
           mostRows);
     }
     if (mostBytes > 0 && bytes() > mostBytes) {
       throw EngineException.of(
           ErrorCode.TOO_MANY_BYTES,
-          "the query reads more than %s = %d bytes",
+          "the query reads more than %s = %d bytes; filter by the table's key, or raise"
+              + " that setting",
           LimitKeys.MAX_BYTES_TO_READ,
           mostBytes);
     }

@@ -83,14 +83,16 @@ public final class SpillFiles implements AutoCloseable {
     if (mostBytes > 0 && all > mostBytes) {
       throw EngineException.of(
           ErrorCode.TOO_MANY_ROWS_OR_BYTES,
-          "the query's temporary files need more than %s = %d bytes",
+          "the query's temporary files need more than %s = %d bytes; make the query select"
+              + " less, or raise that setting",
           LimitKeys.MAX_TEMPORARY_DATA_ON_DISK_SIZE_FOR_QUERY,
           mostBytes);
     }
     if (freeBytes > 0 && disk.freeBytes() - sizeBytes < freeBytes) {
       throw EngineException.of(
           ErrorCode.NOT_ENOUGH_SPACE,
-          "the query's temporary files would leave less than %s = %d bytes in %s",
+          "the query's temporary files would leave less than %s = %d bytes in %s; free"
+              + " some disk space",
           LimitKeys.MIN_FREE_DISK_SPACE_FOR_TEMPORARY_DATA,
           freeBytes,
           disk.describe(""));

@@ -84,7 +84,8 @@ final class WindowInput implements AutoCloseable {
   void add(Block rows, int from, int to) {
     if ((long) rowCount + to - from >= Integer.MAX_VALUE) {
       throw new EngineException(
-          ErrorCode.TOO_MANY_ROWS, "a partition of a window has more than 2147483646 rows");
+          ErrorCode.TOO_MANY_ROWS,
+          "a partition of a window has more than 2147483646 rows; split it with PARTITION BY");
     }
     int step =
         (int) Math.max(1, Threshold.WINDOW_PIECE_ROWS.cap(pieceBytes / (rows.rowBytes() + 8)));

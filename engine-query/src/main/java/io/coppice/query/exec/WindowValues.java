@@ -151,7 +151,7 @@ final class WindowValues implements AutoCloseable {
     if (number < least) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "window function %s: its number is %d, expected at least %d",
+          "window function %s: its numeric argument is %d, expected at least %d",
           kind.name().toLowerCase(Locale.ROOT),
           number,
           least);

@@ -138,7 +138,8 @@ public record JoinCondition(
       }
       if (keys.isEmpty()) {
         throw new EngineException(
-            ErrorCode.NOT_IMPLEMENTED, "ASOF JOIN without an equality is not supported");
+            ErrorCode.NOT_IMPLEMENTED,
+            "ASOF JOIN without an equality is not supported; add an equality to ON");
       }
     }
     return new JoinCondition(

@@ -44,6 +44,7 @@ public interface Relation {
    */
   default Source merged(Optional<Expression> before) {
     throw EngineException.of(
-        ErrorCode.ILLEGAL_FINAL, "FINAL: only tables of some engines are merged; leave it out");
+        ErrorCode.ILLEGAL_FINAL,
+        "FINAL needs a table whose engine combines rows, such as ReplacingMergeTree; leave it out");
   }
 }
