@@ -61,7 +61,10 @@ final class ParallelReader implements BatchReader {
 
     int rowSize() throws IOException;
 
-    /** Counts the row that was consumed; whether a batch that began at a byte has another. */
+    /**
+     * Counts the row that was consumed; whether a batch that began at a byte may have another. It
+     * reads no further than one reader does before it gives a full batch.
+     */
     boolean goesOn(long from) throws IOException;
 
     /** An error with the start of its batch, unless it names its own place. */
@@ -222,7 +225,7 @@ final class ParallelReader implements BatchReader {
     piece.endsBlock = false;
     boolean more = source.findRow();
     long from = input.consumed();
-    while (more && piece.rows < batchRows) {
+    while (more && piece.rows < batchRows && source.findRow()) {
       int size = source.rowSize();
       piece.add(size);
       input.consume(size);

@@ -662,9 +662,7 @@ public final class SeparatedReader implements BatchReader {
 
     @Override
     public boolean goesOn(long from) throws IOException {
-      return !segments.row(input.consumed())
-          && input.consumed() - from < MAX_BATCH_BYTES
-          && atRow();
+      return !segments.row(input.consumed()) && input.consumed() - from < MAX_BATCH_BYTES;
     }
 
     @Override

@@ -124,11 +124,15 @@ class ParallelParsingTest {
     BatchReader.Options options = BatchReader.Options.DEFAULT.within(400, BatchReader.Segment.NONE);
     for (DataFormat format : List.of(DataFormat.CSV, DataFormat.TSV, DataFormat.JSON_EACH_ROW)) {
       String row = format == DataFormat.JSON_EACH_ROW ? "{\"a\":\"" + word + "\"}\n" : word + "\n";
-      for (String text : List.of(row.repeat(1300), row.repeat(1600) + row.substring(0, 9))) {
+      for (String text :
+          List.of(row.repeat(1300), row.repeat(1600), row.repeat(1600) + row.substring(0, 9))) {
         Input input = new Input(format, table, text, options, true);
         List<String> expected = read(input, 1);
         assertThat(expected).hasSizeGreaterThan(3).endsWith("error: the connection is lost");
-        assertThat(read(input, 3).equals(expected)).as("%s of %s", format, text.length()).isTrue();
+        List<String> found = read(input, 3);
+        assertThat(found.equals(expected))
+            .as("%s of %s: %s events for %s", format, text.length(), found.size(), expected.size())
+            .isTrue();
       }
     }
   }
