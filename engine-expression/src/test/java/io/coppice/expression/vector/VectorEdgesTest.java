@@ -10,14 +10,18 @@ import io.coppice.base.seed.Seeds;
 import io.coppice.base.table.LongSet;
 import io.coppice.expression.call.ArgumentTest;
 import io.coppice.expression.keys.KeyLookup;
+import io.coppice.expression.scalar.NumberLimits;
 import io.coppice.language.type.DataType;
+import io.coppice.language.type.DataType.DecimalType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Values;
+import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.function.BinaryOperator;
 import java.util.function.IntFunction;
@@ -39,6 +43,47 @@ class VectorEdgesTest {
 
   private final Random random = new Random(Seeds.seed());
   private final BatchMemory memory = new BatchMemory(null);
+
+  @Test
+  void floatsAreScaledQuicklyAsTheyPrint() {
+    int quickCount = 0;
+    for (int i = 0; i < 100_000; i++) {
+      int precision = random.nextBoolean() ? 9 : 18;
+      DecimalType type = new DecimalType(precision, random.nextInt(precision + 1));
+      double value = floatNearADecimal(type.scale());
+      Values.Doubles given = new Values.Doubles(new double[] {value}, false, null);
+      Optional<Values> quick = NumberColumns.scaledQuickly(given, type);
+      if (quick.isPresent()) {
+        quickCount++;
+        BigInteger expected =
+            NumberColumns.printed(given, PlainType.FLOAT64, 0)
+                .movePointRight(type.scale())
+                .toBigInteger();
+        assertThat(NumberColumns.big(quick.get(), type, 0))
+            .as("%s as %s", value, type)
+            .isEqualTo(expected)
+            .matches(scaled -> NumberLimits.fits(scaled, type));
+      }
+    }
+    assertThat(quickCount).isGreaterThan(10_000);
+  }
+
+  private double floatNearADecimal(int scale) {
+    if (random.nextInt(8) == 0) {
+      double[] special = {Double.NaN, Double.POSITIVE_INFINITY, Double.MIN_VALUE, -0.0};
+      return random.nextBoolean()
+          ? special[random.nextInt(special.length)]
+          : Double.longBitsToDouble(random.nextLong());
+    }
+    long unscaled =
+        random.nextBoolean()
+            ? random.nextLong() >> random.nextInt(Long.SIZE)
+            : ((random.nextBoolean() ? 1L : -1L) << random.nextInt(Long.SIZE))
+                + random.nextInt(5)
+                - 2;
+    double near = BigDecimal.valueOf(unscaled, scale + random.nextInt(2)).doubleValue();
+    return near + (random.nextBoolean() ? 0 : random.nextInt(13) - 6) * Math.ulp(near);
+  }
 
   /** Buffers of each layout, with and without a base and known bounds. */
   private static List<NumberBuffer> buffers() {
