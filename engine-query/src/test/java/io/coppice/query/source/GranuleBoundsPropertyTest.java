@@ -24,7 +24,8 @@ import org.junit.jupiter.api.Test;
 
 /**
  * The bounds of granules and the search of a primary index hide no row, for any type that has
- * bounds. {@code -Dcoppice.minutes=N} goes on with further seeds.
+ * bounds, also with a projection, under a row policy and in a transaction. {@code
+ * -Dcoppice.minutes=N} goes on with further seeds.
  */
 @Tag("sweep")
 @Tag("extended")
@@ -120,6 +121,10 @@ class GranuleBoundsPropertyTest {
     String settings =
         " SETTINGS allow_nullable_key = 1, index_granularity = " + (1 + random.nextInt(6));
     sql("CREATE TABLE t" + columns + "id" + settings);
+    if (random.nextInt(3) == 0) {
+      sql("ALTER TABLE t MODIFY SETTING lightweight_mutation_projection_mode = 'rebuild'");
+      sql("ALTER TABLE t ADD PROJECTION p (SELECT * ORDER BY " + any(List.of("a", "b")) + ")");
+    }
     for (int part = random.nextInt(2); part < 2; part++) {
       sql("INSERT INTO t VALUES " + rows(a, b, 1000 * part));
     }
@@ -129,18 +134,43 @@ class GranuleBoundsPropertyTest {
       String query = "SELECT id FROM # WHERE " + condition(a, b) + " ORDER BY id";
       assertSame(query.replace("#", "sorted"), query.replace("#", "t"));
     }
+    Session owner = session;
+    if (random.nextInt(3) == 0) {
+      sql("CREATE USER ann");
+      sql("GRANT ALL ON default.* TO ann");
+      sql("CREATE ROW POLICY p ON t USING id % 5 > 0 AND " + condition(a, b) + " TO ann");
+      sql("CREATE ROW POLICY rest ON t USING 1 TO ALL EXCEPT ann");
+      session = Session.of(engine, "ann", "");
+      sql("SET use_query_condition_cache = 0");
+    }
+    Session reader = session;
+    boolean inTransaction = random.nextInt(3) == 0;
+    if (inTransaction) {
+      sql("BEGIN");
+    }
     for (int round = 0; round < 3; round++) {
       for (int i = 0; i < 8; i++) {
         String query = query(a, b);
         assertSame(query, query);
       }
       String some = " WHERE id % 17 = " + random.nextInt(17);
+      session = owner;
       sql(
           any(
               List.of(
                   "UPDATE t SET a = " + constant(a, random.nextInt(a.values().size())) + some,
                   "UPDATE t SET b = " + constant(b, random.nextInt(b.values().size())) + some,
                   "DELETE FROM t" + some)));
+      session = reader;
+    }
+    if (inTransaction) {
+      sql("ROLLBACK");
+    }
+    // The bounds that a policy or a transaction has left serve all other readers.
+    session = owner;
+    for (int i = 0; i < 4; i++) {
+      String query = query(a, b);
+      assertSame(query, query);
     }
   }
 
