@@ -111,12 +111,13 @@ final class PairSet {
     if (Threshold.STATE_OPEN_PAIRS.isExceededBy((long) openCount + more)) {
       seal();
     }
-    if (openCount + more > open.low.length) {
-      int capacity = Integer.highestOneBit(openCount + more) * 2;
+    int needed = openCount + more;
+    int capacity = Integer.highestOneBit(needed) * 2;
+    if (needed > open.low.length) {
       open = open.resized(Math.max(more, Threshold.STATE_OPEN_PAIRS.cap(capacity)));
-      if (recent.low.length < 1 << RECENT_BITS) {
-        recent = Pairs.of(Math.min(1 << RECENT_BITS, capacity), wide);
-      }
+    }
+    if (needed > recent.low.length && recent.low.length < 1 << RECENT_BITS) {
+      recent = Pairs.of(Math.min(1 << RECENT_BITS, capacity), wide);
     }
   }
 
@@ -328,13 +329,16 @@ final class PairSet {
         });
   }
 
-  /** Forgets all pairs. */
+  /**
+   * Forgets all pairs. It then notes the same repeats as a new set, because the size of states
+   * decides the order of groups, and timing decides which run gets a used set.
+   */
   void clear() {
     releaseFiles(spilled.size());
     blocks.clear();
     blockBytes = 0;
     openCount = 0;
-    Arrays.fill(recent.groups, 0);
+    recent = Pairs.of(2, wide);
   }
 
   /** Deletes the files that no other set has. */

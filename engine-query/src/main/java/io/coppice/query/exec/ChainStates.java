@@ -256,9 +256,25 @@ final class ChainStates implements GroupRows.States, GroupingSink.Owner {
     }
   }
 
+  private boolean isEarly() {
+    return few.rowCount() <= expectedRows / 4;
+  }
+
+  /**
+   * Rows that go into a table keep the samples and roundings of earlier releases. The size of the
+   * states of {@code uniqExact} depends on the numbers of their groups, which timing decides in a
+   * table with kept keys, and early on that size may start the partitions.
+   */
+  private boolean mayKeepKeys() {
+    return !resources.read().mayStoreRows()
+        && !(isEarly()
+            && grouping.aggregates().stream()
+                .anyMatch(one -> one.function().name().startsWith("uniqExact")));
+  }
+
   /** One thread merges the states of runs. That is too much work if they are many or large. */
   private boolean paysToPartition(boolean firstRun) {
-    boolean early = few.rowCount() <= expectedRows / 4;
+    boolean early = isEarly();
     return Threshold.GROUP_TOO_MANY.isExceededBy(few.count())
         || (firstRun
             && GroupTrial.seldomRepeat(few.count(), few.rowCount())
@@ -315,8 +331,7 @@ final class ChainStates implements GroupRows.States, GroupingSink.Owner {
         few.use(resources, limitBytes / 8);
       }
       if (later.ordered()) {
-        // Rows that go into a table keep the samples and roundings of earlier releases.
-        few.takeRun(later, !resources.read().mayStoreRows());
+        few.takeRun(later, mayKeepKeys());
         keepsKeys |= later.hasKeptKeys();
       }
     } catch (RuntimeException | Error e) {

@@ -21,11 +21,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.FutureTask;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * The rows of a query, their order and their bytes do not depend on the number of threads. They are
@@ -137,6 +140,52 @@ class ThreadsPropertyTest {
     for (int threads : new int[] {2, 3, 2, 3}) {
       assertThat(answer(query, "max_threads = " + threads)).isEqualTo(alone);
     }
+  }
+
+  /** The size of the states decides whether groups are partitioned, and so their order. */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void statesOfABorderlineSizeGiveOneOrderOfGroups(boolean stored) throws IOException {
+    Session session = session("min_insert_block_size_rows = 3000000");
+    session.update(
+        "CREATE TABLE IF NOT EXISTS visits (k UInt32, x UInt32) ENGINE = MergeTree ORDER BY tuple()"
+            + " AS SELECT intHash32(number) % 300, number FROM numbers(4000000)");
+    int small = 300_000;
+    int large = 364_000;
+    String unpartitioned = orderOfGroups(small, stored, 1);
+    assertThat(orderOfGroups(large, stored, 1)).isNotEqualTo(unpartitioned);
+    while (large - small > 64) {
+      int middle = (small + large) / 2;
+      if (orderOfGroups(middle, stored, 1).equals(unpartitioned)) {
+        small = middle;
+      } else {
+        large = middle;
+      }
+    }
+    for (int threads : new int[] {2, 4, 8}) {
+      assertThat(orderOfGroups(small, stored, threads)).isEqualTo(unpartitioned);
+      assertThat(orderOfGroups(large, stored, threads)).isNotEqualTo(unpartitioned);
+    }
+  }
+
+  /** The first keys of a result, if so many rows have a value of their own. */
+  private String orderOfGroups(int distinctRows, boolean stored, int threads) throws IOException {
+    String settings = "max_threads = " + threads;
+    String groups =
+        ("SELECT k, uniqExact(v, 1) + uniqExact(v, 2) AS n FROM (SELECT k,"
+                + " if(intHash32(x + 1) %% 1000000 < %s, x, x %% 7) AS v FROM visits) GROUP BY k")
+            .formatted(distinctRows);
+    if (stored) {
+      Session session = session(settings);
+      session.update(
+          "CREATE OR REPLACE TABLE found (k UInt32, n UInt64) ENGINE = MergeTree ORDER BY tuple()");
+      session.update("INSERT INTO found " + groups);
+    }
+    return answer(stored ? "SELECT k FROM found" : groups, settings)
+        .lines()
+        .limit(10)
+        .map(line -> line.split("\t", -1)[0])
+        .collect(Collectors.joining(" "));
   }
 
   private void check(String query, Random random, String context) throws Exception {
