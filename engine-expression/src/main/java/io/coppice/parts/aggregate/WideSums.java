@@ -367,7 +367,8 @@ final class WideSums extends BlockAggregator {
 
   @Override
   public long heapBytes() {
-    return 8L * sums.length + 8L * counts.length + 8L * roughSums.length;
+    // A sum has no counts, but this size decides the order of stored groups, which must stay.
+    return 8L * sums.length + 8L * (sums.length / words) + 8L * roughSums.length;
   }
 
   @Override

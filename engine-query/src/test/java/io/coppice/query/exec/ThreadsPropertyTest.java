@@ -142,6 +142,23 @@ class ThreadsPropertyTest {
     }
   }
 
+  /** In release 1.0.0 these states are just large enough to be partitioned. */
+  @Test
+  void storedSumsOfDecimalsKeepTheReleasedOrderOfGroups() throws IOException {
+    Session session = session("min_insert_block_size_rows = 3000000");
+    session.update(
+        "CREATE TABLE prices (k UInt32, d Decimal(18, 2)) ENGINE = MergeTree ORDER BY tuple()");
+    session.update(
+        "INSERT INTO prices SELECT intDiv(number, 10) % 58000, number FROM numbers(2400000)");
+    session.update(
+        "CREATE TABLE totals (k UInt32, d Decimal(38, 2)) ENGINE = MergeTree ORDER BY tuple()");
+    session.update(
+        "INSERT INTO totals SELECT k, sum(d + 1) + sum(d + 2) + sum(d + 3) + sum(d + 4)"
+            + " + sum(d + 5) + sum(d + 6) + sum(d + 7) + sum(d + 8) FROM prices GROUP BY k");
+    assertThat(answer("SELECT k FROM totals LIMIT 5", "max_threads = 1").lines())
+        .containsExactly("0", "122", "358", "501", "672");
+  }
+
   /** The size of the states decides whether groups are partitioned, and so their order. */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
