@@ -133,6 +133,8 @@ class ArchitectureTest {
       noClasses()
           .that()
           .resideInAPackage(BASE)
+          .and()
+          .resideOutsideOfPackage("io.coppice.base.manual") // test code, from the jar of tests
           .should()
           .dependOnClassesThat()
           .resideOutsideOfPackages(

@@ -309,7 +309,8 @@ class BatchReaderTest {
     refused(DataFormat.CSV, "a String", "\"x\n", ErrorCode.INCORRECT_DATA, "closing double quote");
     refused(DataFormat.CSV, "a String", "\"x\"y\n", ErrorCode.INCORRECT_DATA, "after a quoted");
     refused(DataFormat.JSON_EACH_ROW, "a UInt8", "{\"a\":1", ErrorCode.INCORRECT_DATA, "the end");
-    refused(DataFormat.JSON_EACH_ROW, "a UInt8", "[1]", ErrorCode.INCORRECT_DATA, "an object");
+    refused(
+        DataFormat.JSON_EACH_ROW, "a UInt8", "[1]", ErrorCode.INCORRECT_DATA, "one JSON object");
     refused(
         DataFormat.JSON_EACH_ROW,
         "a UInt8",

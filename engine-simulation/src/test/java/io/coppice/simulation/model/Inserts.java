@@ -215,6 +215,7 @@ final class Inserts {
     boolean byPlaces =
         others.values().stream().anyMatch(use -> continues(change, insert, use.insert()));
     if (!byPlaces && isDroppedWhole(change, others, rows)) {
+      feedWithoutId(change, others, rows);
       return;
     }
     int blockRows = blockRows(change.call());
@@ -236,6 +237,7 @@ final class Inserts {
       List<Map<String, Long>> block = rows.subList(from, Math.min(rows.size(), from + blockRows));
       for (List<Map<String, Long>> piece : pieces(change, block)) {
         if (byPlaces && change.either()) {
+          feedWithoutId(change, others, piece);
           continue;
         }
         if (byPlaces) {
@@ -265,6 +267,20 @@ final class Inserts {
                         .ifPresent(
                             use -> some.forEach(row -> table.ids.put(idOf.apply(row), use))));
       }
+    }
+  }
+
+  /**
+   * A view's target has no id of a token whose rows have summed to zero there. It then takes other
+   * rows with that token, which the source drops.
+   */
+  private static void feedWithoutId(
+      Change change, Map<InsertId, InsertId.Use> ofToken, List<Map<String, Long>> rows) {
+    if (change.table().schema.fold().cancels()
+        && feedsView(change.state(), change.get("table"))
+        && ofToken.values().stream().anyMatch(use -> !use.certain())
+        && change.either()) {
+      feed(change, rows);
     }
   }
 

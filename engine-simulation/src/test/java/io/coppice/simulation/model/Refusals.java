@@ -19,6 +19,10 @@ final class Refusals {
   /** The further errors after which an insert, an ATTACH or a RESTORE may be done in part. */
   private static final Pattern INTERRUPTED = Pattern.compile("^(TABLE_IS_READ_ONLY|NO_ZOOKEEPER) ");
 
+  /** A RESTORE checks these after it has begun, and then stays unfinished. */
+  private static final Pattern AFTER_BEGIN_OF_RESTORE =
+      Pattern.compile("would have two rows with the primary key|has meanwhile lost parts");
+
   /** A refusal that may last when all work has finished. */
   record Lasting(Pattern pattern, String reason) {}
 
@@ -122,9 +126,7 @@ final class Refusals {
     String text = text(error);
     return UNKNOWN_OUTCOME.matcher(text).find()
             || line.commitsInSteps()
-            // A RESTORE checks a unique key after it has begun, and then stays unfinished.
-            || (line.has(BackupActions.RESTORES)
-                && text.contains("would have two rows with the primary key"))
+            || (line.has(BackupActions.RESTORES) && AFTER_BEGIN_OF_RESTORE.matcher(text).find())
             || (line.is(Trait.RESUMES) && INTERRUPTED.matcher(text).find())
         ? Outcome.UNKNOWN
         : Outcome.REFUSED;
