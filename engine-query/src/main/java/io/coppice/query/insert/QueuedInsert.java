@@ -8,6 +8,7 @@ import io.coppice.engine.InsertResult;
 import io.coppice.engine.InsertRoute;
 import io.coppice.engine.Storage;
 import io.coppice.language.setting.InsertKeys;
+import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.statement.Insert;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.text.BatchReader;
@@ -93,6 +94,14 @@ public final class QueuedInsert {
             .flatMap(batch -> batch.getFieldVectors().stream())
             .mapToLong(FieldVector::getBufferSize)
             .sum();
+    // Writing refuses such rows, so their client must wait for the error.
+    boolean givesComputed =
+        columns.stream()
+            .filter(
+                column ->
+                    column.defaultKind() == DefaultKind.MATERIALIZED
+                        || column.defaultKind() == DefaultKind.ALIAS)
+            .anyMatch(column -> batches.get(0).getVector(column.name()) != null);
     if (RestrictedInsert.hasHiddenValues(context, table)) {
       context.read().noteHiddenValues();
     }
@@ -107,7 +116,7 @@ public final class QueuedInsert {
             Inserts.settings(context, table),
             InsertSetting.async(context.settings()));
     if (taken.queued() && !InsertKeys.WAIT_FOR_ASYNC_INSERT.in(context.settings())) {
-      if (!table.mayAwaitRestore() && announced(table)) {
+      if (!givesComputed && !table.mayAwaitRestore() && announced(table)) {
         queue.noteAcknowledged(table, taken.result());
         reportFailure(queue, taken.result(), table.table(), rows);
         return new InsertResult(rows, List.of(), heldBytes, 0, 0);

@@ -104,7 +104,7 @@ class UpdatesBesideMergesTest {
     world.sql("INSERT INTO t VALUES (3, '2030-01-05', 1), (3, '2030-01-05', 2)");
     world.time.advance(Duration.ofDays(5));
     assertThatThrownBy(() -> world.sql("SYSTEM STOP MERGES t", "ALTER TABLE t MATERIALIZE TTL"))
-        .hasMessageContaining("mutation_4.txt waits");
+        .hasMessageContaining("mutation_4.txt cannot run");
     String update = "UPDATE t SET x = x + 10 WHERE k = 3";
     assertThatThrownBy(() -> world.sql(update)).hasMessageContaining("stopped");
     world.sql("SYSTEM START MERGES t", update);

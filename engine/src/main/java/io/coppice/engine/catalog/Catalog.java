@@ -162,12 +162,25 @@ public final class Catalog {
       catalog.loadTables(database);
     }
     if (!readOnly) {
+      catalog.syncDefinitions();
       catalog.finishDrops();
       catalog.definitionNames.noted(Layout.FUNCTIONS, catalog.list(Layout.FUNCTIONS));
       catalog.definitionNames.noted(Layout.WORKLOADS, catalog.list(Layout.WORKLOADS));
       catalog.definitionNames.refreshMarker();
     }
     return catalog;
+  }
+
+  /** A killed process may have renamed a definition into place without syncing its directory. */
+  private void syncDefinitions() throws IOException {
+    List<String> directories =
+        new ArrayList<>(List.of(Layout.METADATA, Layout.FUNCTIONS, Layout.WORKLOADS));
+    databases.values().forEach(database -> directories.add(Layout.store(database.uuid())));
+    for (String directory : directories) {
+      if (disk.exists(directory)) {
+        disk.syncDirectory(directory);
+      }
+    }
   }
 
   private void loadDatabases() throws IOException {
