@@ -61,7 +61,7 @@ public final class NumberColumns {
   public static BigInteger scaled(Values values, DataType type, int row, int scale) {
     if (type == PlainType.FLOAT64 && scale <= 18) {
       double value = ((Values.Doubles) values).values()[values.at(row)];
-      long quick = scaled(value, NumberLimits.power10(scale).longValue());
+      long quick = scaled(value, (double) NumberLimits.power10(scale).longValue());
       if (quick != NEEDS_PRINTING) {
         return BigInteger.valueOf(quick);
       }

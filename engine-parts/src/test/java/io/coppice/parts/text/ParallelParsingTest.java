@@ -88,6 +88,11 @@ class ParallelParsingTest {
             public int read() throws IOException {
               throw new IOException("the connection is lost");
             }
+
+            @Override
+            public int read(byte[] into, int offset, int length) throws IOException {
+              return read();
+            }
           };
       return breaks ? new SequenceInputStream(bytes, broken) : bytes;
     }
@@ -211,7 +216,9 @@ class ParallelParsingTest {
     try (BatchReader reader =
         BatchReader.open(input.format(), input.open(), "input", input.table(), options, allocator)
             .on(threads, threadCount)) {
-      for (Optional<VectorSchemaRoot> next; (next = reader.next()).isPresent(); ) {
+      for (Optional<VectorSchemaRoot> next = reader.next();
+          next.isPresent();
+          next = reader.next()) {
         try (VectorSchemaRoot batch = next.get()) {
           events.add(batch.contentToTSVString() + reader.blockEnds());
         }
