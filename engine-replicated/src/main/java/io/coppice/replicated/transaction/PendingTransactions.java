@@ -509,6 +509,10 @@ public final class PendingTransactions {
     private volatile Predicate<Coordinator> ahead = any -> false;
     private volatile OptionalInt recoveredAt = OptionalInt.empty();
     private volatile boolean waiting;
+
+    /** Whether transactions were read after the table was closed, and so not recorded. */
+    private volatile boolean missedSome;
+
     private volatile boolean behind;
 
     private Member(ReplicaKey key, String uuid, Readers readers) {
@@ -667,6 +671,11 @@ public final class PendingTransactions {
     public void learn(List<LoggedTransaction> logged, long nowSeconds) {
       List<Pending> fresh = new ArrayList<>();
       synchronized (PendingTransactions.this) {
+        // A closed table cannot tell which parts were shown. Its next start reads its queue again.
+        if (!equals(members.get(key))) {
+          missedSome |= !logged.isEmpty();
+          return;
+        }
         long file = ++lastNumber;
         for (LoggedTransaction one : logged) {
           Optional<LoggedTransaction> left = unknown(one);
@@ -710,11 +719,14 @@ public final class PendingTransactions {
 
     /** Whether the disk has all transactions that the server knows. */
     public boolean isRecorded() {
-      return unwritten.isEmpty();
+      return unwritten.isEmpty() && !missedSome;
     }
 
     /** Runs before a fetched part gets its name, so that no start finds a part unawares. */
     public void requireRecorded() throws IOException {
+      if (missedSome) {
+        throw new IOException("the replica " + key.text() + " has been closed");
+      }
       if (!isRecorded()) {
         writeUnwritten();
       }
