@@ -87,7 +87,7 @@ class BackupPeerTest {
 
       session.execute("SYSTEM STOP MERGES").close();
       assertThatThrownBy(() -> session.execute("ALTER TABLE d.`a/ü` DELETE WHERE k = 1"))
-          .hasMessageContaining("waits");
+          .hasMessageContaining("cannot run");
       session.execute(backup.formatted("half")).close();
       peer.run(restore.formatted("half").replace("d.back", "d.half"));
       assertThat(peer.text(rows.replace("d.back", "d.half")).strip()).isEqualTo(expected);
