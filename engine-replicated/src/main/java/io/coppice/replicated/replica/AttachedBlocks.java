@@ -29,7 +29,8 @@ import java.util.stream.IntStream;
  * </pre>
  *
  * <p>A commit creates the next N, so it is refused unless it has seen all earlier ones. The znodes
- * are deleted when all replicas are done. Confined to one thread.
+ * are deleted when all replicas are done. A part that was fetched or copied to {@code detached/}
+ * gets an origin of its own when it is attached. Confined to one thread.
  */
 public final class AttachedBlocks {
   /** The parent of all origins, below the table's path. */
@@ -37,6 +38,7 @@ public final class AttachedBlocks {
 
   private static final String PART = "part-";
   private static final String DONE = "done-";
+  private static final String OWN = ".copy-";
 
   private final String directory;
   private final List<PartName> attached = new ArrayList<>();
@@ -80,9 +82,19 @@ public final class AttachedBlocks {
             .orElse(0L);
   }
 
+  /** The origin of a part that no DETACH has made. The text {@code unique} has no dot. */
+  static String ownOrigin(PartName part, String unique) {
+    return part + OWN + unique;
+  }
+
+  /** Whether an origin stands for one directory, and not for a DETACH. */
+  public static boolean isOwn(String origin) {
+    return origin.contains(OWN);
+  }
+
   /** Whether an origin is known, and its block numbers have not been used again since. */
   public static boolean isCurrent(Tenure tenure, String origin) {
-    return !origin.isEmpty() && origin.equals(origin(tenure, range(origin)));
+    return !origin.isEmpty() && !isOwn(origin) && origin.equals(origin(tenure, range(origin)));
   }
 
   /** The range or the part that a DETACH has named. */

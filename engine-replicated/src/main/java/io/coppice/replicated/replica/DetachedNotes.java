@@ -5,6 +5,7 @@ import io.coppice.base.disk.Disk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.hash.FileHash;
+import io.coppice.coordination.Read;
 import io.coppice.parts.format.ChecksumsFile;
 import io.coppice.parts.name.DetachedName;
 import io.coppice.parts.name.PartName;
@@ -15,12 +16,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BiFunction;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
  * What a replica knows of its own parts in {@code detached/}. A part that was fetched or copied
- * there has no note. Each partition with notes has a file {@code detached_notes_PARTITION.txt}.
+ * there has no note until an ATTACH takes it. Each partition with notes has a file {@code
+ * detached_notes_PARTITION.txt}.
  *
  * <pre>
  *   format version: 1
@@ -46,10 +49,13 @@ public final class DetachedNotes {
   /** The origins that the running ATTACH relies on, although the queue may delete their copies. */
   private final Set<String> held = new HashSet<>();
 
+  private long ownOriginCount;
+
   /**
    * A text is empty if there is nothing to say.
    *
-   * @param origin the DETACH that has made the part, see {@link AttachedBlocks#origin}
+   * @param origin the DETACH that has made the part, see {@link AttachedBlocks#origin}, or {@link
+   *     AttachedBlocks#ownOrigin}
    * @param missed commands of ALTERs that a restore has found missing
    */
   public record Note(String origin, String missed) {
@@ -83,14 +89,34 @@ public final class DetachedNotes {
     held.clear();
   }
 
+  /**
+   * Gives each of these copies an origin of its own, durably. The commit of its ATTACH records the
+   * origin, so a copy that a crash leaves behind is known to be attached.
+   */
+  public void giveOrigins(Tenure tenure, List<Copy> copies) throws IOException {
+    // Each tenure of a replica begins by writing this znode.
+    long began = tenure.require(Read.data(tenure.replica().own().host())).modifiedZxid();
+    editEach(
+        copies,
+        (copy, old) ->
+            new Note(
+                AttachedBlocks.ownOrigin(copy.part(), began + "-" + ownOriginCount++),
+                old.missed()));
+  }
+
   /** Changes the notes of some copies durably. */
-  public synchronized void edit(List<Copy> copies, UnaryOperator<Note> change) throws IOException {
+  public void edit(List<Copy> copies, UnaryOperator<Note> change) throws IOException {
+    editEach(copies, (copy, old) -> change.apply(old));
+  }
+
+  private synchronized void editEach(List<Copy> copies, BiFunction<Copy, Note, Note> change)
+      throws IOException {
     for (List<Copy> group :
         copies.stream().collect(Collectors.groupingBy(one -> one.part().partition())).values()) {
       String partition = group.get(0).part().partition();
       Map<String, Note> notes = read(partition);
       for (Copy copy : group) {
-        notes.compute(key(copy), (key, old) -> change.apply(old == null ? Note.NONE : old));
+        notes.compute(key(copy), (key, old) -> change.apply(copy, old == null ? Note.NONE : old));
       }
       write(partition, notes);
     }
@@ -123,14 +149,17 @@ public final class DetachedNotes {
     partitions.forEach(
         one -> local.parts().activeIn(one).forEach(part -> present.add(part.name().text())));
     boolean restoring = local.directory().exists(SAVED);
-    detached().forEach(copy -> present.add(copy.part().text()));
+    List<Copy> detached = detached();
+    detached.forEach(copy -> present.add(copy.part().text()));
     Set<String> origins = new HashSet<>(held);
     for (String partition : partitions) {
       Map<String, Note> notes = read(partition);
-      if (!restoring
-          && notes
-              .keySet()
-              .removeIf(key -> !present.contains(key.substring(0, key.indexOf('\t'))))) {
+      boolean changed = forgetOwnOrigins(notes, partition, detached);
+      if (!restoring) {
+        changed |=
+            notes.keySet().removeIf(key -> !present.contains(key.substring(0, key.indexOf('\t'))));
+      }
+      if (changed) {
         if (local.directory().exists("detached")) {
           local.directory().syncDirectory("detached"); // no part returns without its note
         }
@@ -139,6 +168,25 @@ public final class DetachedNotes {
       notes.values().forEach(note -> origins.add(note.origin()));
     }
     return origins;
+  }
+
+  /**
+   * An origin of its own ends when its directory is deleted or set aside, also if an active part
+   * has the same name. The same files may be copied to {@code detached/} again, and are then to be
+   * attached again.
+   */
+  private boolean forgetOwnOrigins(Map<String, Note> notes, String partition, List<Copy> detached)
+      throws IOException {
+    Set<String> left = new HashSet<>(notes.keySet());
+    left.removeIf(key -> !AttachedBlocks.isOwn(notes.get(key).origin()));
+    for (Copy copy : detached) {
+      if (!left.isEmpty()
+          && copy.part().partition().equals(partition)
+          && !copy.path().startsWith("detached/inactive_")) {
+        left.remove(key(copy));
+      }
+    }
+    return notes.keySet().removeAll(left);
   }
 
   private String key(Copy copy) throws IOException {

@@ -38,7 +38,7 @@ import java.util.function.Supplier;
 
 /**
  * Keeps one ATTACH from adding rows that have come back already, from any replica's copy. It knows
- * a copy by its DETACH and its blocks, so it deletes none: the bytes may differ. Confined to one
+ * a copy by its origin and its blocks, so it deletes none: the bytes may differ. Confined to one
  * thread, used once.
  */
 final class AttachOnce {
@@ -104,7 +104,7 @@ final class AttachOnce {
       before = setAsideCount;
       chosen.clear();
       for (String detached : PartitionCommands.attachable(table, partition, origins)) {
-        if (origin(detached).isEmpty() || admit(detached)) {
+        if (detach(detached).isEmpty() || admit(detached)) {
           chosen.add(detached);
         }
       }
@@ -116,13 +116,29 @@ final class AttachOnce {
   }
 
   private String readOrigin(String detached) throws IOException {
-    notes.put(
-        detached,
-        replica
-            .registry()
-            .notes()
-            .hold(new DetachedNotes.Copy(part(detached), "detached/" + detached)));
-    return origin(detached);
+    notes.put(detached, replica.registry().notes().hold(copy(detached)));
+    return detach(detached);
+  }
+
+  /** Prepares the commits of some chosen directories, which no shared table lists. */
+  void giveOrigins(List<String> directories) throws IOException {
+    List<String> unknown = directories.stream().filter(one -> origin(one).isEmpty()).toList();
+    if (unknown.isEmpty()) {
+      return;
+    }
+    protocol
+        .tenures()
+        .during(
+            tenure -> {
+              replica
+                  .registry()
+                  .notes()
+                  .giveOrigins(tenure, unknown.stream().map(this::copy).toList());
+              return tenure;
+            });
+    for (String detached : unknown) {
+      readOrigin(detached);
+    }
   }
 
   private EngineException incomplete(ErrorCode code, String outcome, DetachRecord.Gap gap) {
@@ -138,7 +154,7 @@ final class AttachOnce {
         ChangeKeys.COPPICE_ALLOW_ROW_LOSS);
   }
 
-  /** Commits the part of a chosen directory; false if another replica was faster. */
+  /** Commits the part of a chosen directory; false if its rows were attached already. */
   boolean commit(String detached, NewPart part, Supplier<InsertCommit> commits) throws IOException {
     if (origin(detached).isEmpty()) {
       run(detached, part, commits);
@@ -273,6 +289,15 @@ final class AttachOnce {
 
   private String origin(String detached) {
     return notes.get(detached).origin();
+  }
+
+  /** The origin, if it is a DETACH. */
+  private String detach(String detached) {
+    return AttachedBlocks.isOwn(origin(detached)) ? "" : origin(detached);
+  }
+
+  private DetachedNotes.Copy copy(String detached) {
+    return new DetachedNotes.Copy(part(detached), "detached/" + detached);
   }
 
   private PartName part(String detached) {

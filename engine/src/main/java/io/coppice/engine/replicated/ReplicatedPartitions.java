@@ -325,15 +325,20 @@ public final class ReplicatedPartitions {
     List<String> copies = new ArrayList<>();
     try {
       List<NewPart> parts = new ArrayList<>();
+      List<String> unlisted = new ArrayList<>();
       Runnable check = () -> requireNotRecomputed(begun);
       for (String detached : directories) {
         List<ListedPart> entry = sharedEntry(detached);
+        if (entry.isEmpty()) {
+          unlisted.add(detached);
+        }
         PartIntake intake = new PartIntake(table, settings);
         parts.add(copyOfDetached(detached, entry, copies, intake));
         if (intake.readsDefaults()) {
           check = () -> requireSchema(schema);
         }
       }
+      once.giveOrigins(unlisted);
       for (int i = 0; i < parts.size(); i++) {
         if (once.commit(
             directories.get(i),

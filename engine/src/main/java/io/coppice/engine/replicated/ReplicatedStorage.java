@@ -226,6 +226,7 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
 
   @Override
   public void start() {
+    partitions.pruneNotes(); // an ATTACH may have stopped just before it did that
     protocol.start();
     moves.look();
   }
