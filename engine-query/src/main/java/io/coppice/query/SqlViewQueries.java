@@ -307,7 +307,7 @@ public final class SqlViewQueries implements ViewQueries {
     if (rows.columns().size() != names.size()) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "the source gives %d columns, expected %s",
+          "the dictionary's source returns %s columns, expected %s; select exactly those columns",
           rows.columns().size(),
           names);
     }

@@ -31,11 +31,15 @@ public record AppenderSettings(
 
   public AppenderSettings {
     columns = List.copyOf(columns);
-    Check.argument(batchRows > 0, "batches of %d rows", batchRows);
+    Check.argument(batchRows > 0, "the appender's batchRows is %s, expected 1 or more", batchRows);
     Check.argument(
-        0 < batchBytes && batchBytes <= 1 << 30, "batches of %d bytes, at most 1 GiB", batchBytes);
-    Check.argument(!delay.isNegative(), "a delay of %s", delay);
-    Check.argument(!upserts || sequence.isEmpty(), "upserts with sequence numbers");
+        0 < batchBytes && batchBytes <= 1 << 30,
+        "the appender's batchBytes is %s, expected 1 byte to 1 GiB",
+        batchBytes);
+    Check.argument(!delay.isNegative(), "the appender's delay is %s, expected 0 or more", delay);
+    Check.argument(
+        !upserts || sequence.isEmpty(),
+        "an appender cannot both upsert and use a producer's sequence numbers; choose one");
   }
 
   /** Settings for rows that are only inserted. */

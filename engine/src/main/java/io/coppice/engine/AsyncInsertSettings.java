@@ -29,7 +29,8 @@ public record AsyncInsertSettings(
   public AsyncInsertSettings {
     Check.argument(
         maxBytes > 0 && maxInserts > 0 && !minWait.isNegative() && !maxWait.isNegative(),
-        "batching %d bytes, %d inserts, %s to %s",
+        "asynchronous inserts need positive limits and waits of 0 or more; found"
+            + " maxBytes %s, maxInserts %s, minWait %s and maxWait %s",
         maxBytes,
         maxInserts,
         minWait,

@@ -34,7 +34,8 @@ public final class CachedColumns {
 
   /** Changes the limit at once. With 0, nothing is cached. */
   public void setLimitBytes(long bytes) {
-    Check.argument(bytes >= 0, "a cache of %d bytes", bytes);
+    Check.argument(
+        bytes >= 0, "the limit of the column cache is %s bytes, expected 0 or more", bytes);
     cache.setLimitBytes(bytes);
   }
 

@@ -35,7 +35,7 @@ public record DistributionConfig(
   public DistributionConfig {
     Check.argument(
         connectTimeout.toMillis() > 0 && receiveTimeout.toMillis() > 0,
-        "timeouts of %s and %s",
+        "connectTimeout is %s and receiveTimeout is %s, expected at least 1 ms for each",
         connectTimeout,
         receiveTimeout);
     macros = Map.copyOf(macros);

@@ -814,7 +814,9 @@ public final class Engine implements AutoCloseable {
   public void alterTable(String alterTable) {
     if (!(Parser.statement(alterTable) instanceof Alter alter)) {
       throw EngineException.of(
-          ErrorCode.BAD_ARGUMENTS, "expected ALTER TABLE, found %s", alterTable);
+          ErrorCode.BAD_ARGUMENTS,
+          "alterTable takes only an ALTER TABLE statement, found %s",
+          alterTable);
     }
     alterTable(alter);
   }

@@ -63,9 +63,14 @@ public record EngineConfig(
     Map<String, Literal> tableDefaults) {
 
   public EngineConfig {
-    Check.argument(memoryBytes > 0, "memory budget of %d bytes", memoryBytes);
-    Check.argument(threads > 0, "%d threads", threads);
-    Check.argument(backgroundThreads >= 0, "%d background threads", backgroundThreads);
+    Check.argument(
+        memoryBytes > 0, "the engine's memory budget is %s bytes, expected 1 or more", memoryBytes);
+    Check.argument(
+        threads > 0, "the engine's number of threads is %s, expected 1 or more", threads);
+    Check.argument(
+        backgroundThreads >= 0,
+        "the engine's number of background threads is %s, expected 0 or more",
+        backgroundThreads);
     graphiteRollups = Map.copyOf(graphiteRollups);
     tableDefaults = Collections.unmodifiableMap(new TreeMap<>(tableDefaults));
   }

@@ -128,7 +128,7 @@ public final class PartImport implements AutoCloseable {
    * @return its number of rows
    */
   public long add(Path directory) throws IOException {
-    Check.argument(!ended, "the import has ended");
+    Check.argument(!ended, "the import has ended; begin a new one");
     PartName built = PartitionCommands.partName(table, directory.getFileName().toString());
     long number = parts.size() + 1L;
     PartName name = new PartName(built.partition(), number, number, 0, 0, built.days());
@@ -184,7 +184,10 @@ public final class PartImport implements AutoCloseable {
    * @throws EngineException as {@link Storage#insert(InsertSettings, ProducerSequence)} does
    */
   public InsertResult commit(ProducerSequence sequence) throws IOException {
-    Check.argument(sequence.column().isEmpty(), "imported parts have one sequence number");
+    Check.argument(
+        sequence.column().isEmpty(),
+        "imported parts share one sequence number, so their ProducerSequence must not"
+            + " name a column");
     ProducerTree alone = ProducerTree.alone(storage);
     ProducerState state = sequence(sequence);
     if (state.from() > sequence.first()) {
@@ -217,7 +220,7 @@ public final class PartImport implements AutoCloseable {
     try {
       state = new ProducerState(storage.route(), ProducerTree.alone(storage), sequence, true);
     } catch (IOException e) {
-      throw IoFailures.ofWrite("read the mark of producer " + sequence.producer(), e);
+      throw IoFailures.ofWrite("read the position of producer " + sequence.producer(), e);
     }
     state.requireInOrder();
     state.requireNotBeforeFirst(sequence.first());
@@ -230,7 +233,8 @@ public final class PartImport implements AutoCloseable {
    */
   public InsertResult commit(String token) throws IOException {
     Check.argument(
-        ReplicatedStorage.from(storage).isPresent(), "only a replicated table takes a token");
+        ReplicatedStorage.from(storage).isPresent(),
+        "an import takes a deduplication token only for a replicated table; commit without one");
     return insert(Optional.of(token), Optional.empty());
   }
 
@@ -268,7 +272,7 @@ public final class PartImport implements AutoCloseable {
   }
 
   private void end() {
-    Check.argument(!ended, "the import has ended");
+    Check.argument(!ended, "the import has ended; begin a new one");
     ended = true;
     admit(storage, settings);
     if (!table.entry().create().equals(begun.entry().create())) {

@@ -98,7 +98,7 @@ public final class Reconfiguration {
 
   /** Sets the memory for statements and background work. What is allocated already stays. */
   public void limitMemory(long bytes) {
-    Check.argument(bytes > 0, "%d bytes of memory", bytes);
+    Check.argument(bytes > 0, "the memory limit is %s bytes, expected 1 or more", bytes);
     resources.limitMemory(bytes);
   }
 

@@ -51,7 +51,9 @@ public record ReplicationConfig(
 
   public ReplicationConfig {
     Check.argument(
-        ensembles.containsKey(DEFAULT), "no default among ensembles %s", ensembles.keySet());
+        ensembles.containsKey(DEFAULT),
+        "one of the ZooKeeper ensembles must be named default, found %s",
+        ensembles.keySet());
     ensembles = Collections.unmodifiableMap(new TreeMap<>(ensembles));
     macros = Collections.unmodifiableMap(new TreeMap<>(macros));
     PartForms.ofRelease(compatibility);

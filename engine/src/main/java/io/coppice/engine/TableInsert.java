@@ -341,7 +341,7 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
    */
   @Override
   public InsertResult finish() throws IOException {
-    Check.argument(!grouped, "the insert is finished already");
+    Check.argument(!grouped, "the insert is finished already; begin a new one");
     if (built || views().isPresent() || !claims(sourceHolders).isEmpty()) {
       return finishAlone();
     }

@@ -48,7 +48,10 @@ public final class Explanations {
         || !(Parser.statement(kind.value() + " " + options.value() + " SELECT 1")
             instanceof Explain explain)) {
       throw EngineException.of(
-          ErrorCode.BAD_ARGUMENTS, "%s takes 'EXPLAIN', its options and a subquery", FUNCTION);
+          ErrorCode.BAD_ARGUMENTS,
+          "%s takes the kind of EXPLAIN, its options and a subquery, as in ('EXPLAIN',"
+              + " '', (SELECT 1))",
+          FUNCTION);
     }
     return explain(
         new Explain(explain.kind(), explain.settings(), Query.of((Query.Body) query.body())),

@@ -180,7 +180,8 @@ final class FillAnalyzer {
                 || !type.isInstant() && (given == PlainType.DATE || given == PlainType.DATE32)
             : type.isIntegerOrBool() ? given.isIntegerOrBool() : given.isNumber();
     if (!fits) {
-      throw invalid("a bound of type " + given.text() + " does not fit the type " + type.text());
+      throw invalid(
+          "a FROM or TO value of type " + given.text() + " does not fit the type " + type.text());
     }
     return type.isFloat() || time && given.isIntegerOrBool()
         ? value(constant, type)

@@ -37,7 +37,9 @@ final class MergeFunction {
     List<TableName> members = MergeTableSource.shown(context, members(context, call));
     if (members.isEmpty()) {
       throw EngineException.of(
-          ErrorCode.CANNOT_EXTRACT_TABLE_STRUCTURE, "%s: no table matches", call.text());
+          ErrorCode.CANNOT_EXTRACT_TABLE_STRUCTURE,
+          "%s: no table matches; check the database and the regular expression",
+          call.text());
     }
     Map<String, DataType> visible = new LinkedHashMap<>();
     Map<String, DataType> hidden = new LinkedHashMap<>();

@@ -3,6 +3,7 @@ package io.coppice.query.analyze;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.error.IoFailures;
 import io.coppice.expression.compile.Effects;
 import io.coppice.expression.compile.Hints;
 import io.coppice.language.access.Privilege;
@@ -170,7 +171,8 @@ final class MergeTableSource extends DeclaredSource {
   private static EngineException unreadable(IOException cause) {
     return new EngineException(
         ErrorCode.CANNOT_READ_FROM_FILE_DESCRIPTOR,
-        "a table of a Merge table can't be opened: " + cause,
+        "one of the tables that the Merge table reads can't be opened: "
+            + IoFailures.describe(cause),
         cause);
   }
 

@@ -169,15 +169,18 @@ final class SelectAnalyzer {
             || select.subtotals().isPresent()
             || select.withTotals()
             || select.qualify().isPresent(),
-        "a stage of a query with a join, QUALIFY, totals or subtotals");
+        "running a query with a join, QUALIFY, totals or subtotals as a shard of a"
+            + " ClickHouse server");
     Relation from = from();
     ResolvedSelect query;
     try {
       query = rewritable(from, Subqueries.Left.FOR_STAGE);
     } catch (OuterNames.Correlated e) {
-      throw Unnesting.refused("in the stage of a query");
+      throw Unnesting.refused("in a query that a ClickHouse server sends to its shards");
     }
-    refuse(query.windowed(), "a stage of a query with a window function");
+    refuse(
+        query.windowed(),
+        "running a query with a window function as a shard of a ClickHouse server");
     return StagedSelect.of(query, request, from.types(), context::compiler);
   }
 

@@ -63,7 +63,9 @@ final class ShardIndexes {
       }
     } catch (IOException e) {
       throw new EngineException(
-          ErrorCode.NETWORK_ERROR, "a search needs the definition of the shards' table: " + e, e);
+          ErrorCode.NETWORK_ERROR,
+          "can't read the definition of the shards' table, which a text search needs: " + e,
+          e);
     }
     return text;
   }

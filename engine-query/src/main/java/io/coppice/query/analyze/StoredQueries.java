@@ -175,7 +175,9 @@ public final class StoredQueries {
   private void requireSameForAll(Context inside, CreateTable.Source.View view) {
     if (ViewSecurity.of(view).kind().equals(ViewSecurity.INVOKER)) {
       if (QueryTables.isParameterized(view.body())) {
-        throw access.denied("a view with parameters can't be checked, and " + OTHER_RIGHTS);
+        throw access.denied(
+            "the rights for a view with parameters can't be checked in advance, and "
+                + OTHER_RIGHTS);
       }
       ViewQuery checked = ViewQuery.of(inside.checkingView(), view.body());
       requireUnfiltered(checked.context(), checked.body(), OTHER_RIGHTS);

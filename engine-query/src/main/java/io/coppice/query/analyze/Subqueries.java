@@ -5,6 +5,7 @@ import io.coppice.base.check.Threshold;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.error.IoFailures;
 import io.coppice.engine.access.Login;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
@@ -278,7 +279,8 @@ public final class Subqueries implements AutoCloseable {
       StoredQueries.requireUnfiltered(
           context,
           planner.selfContained(body),
-          "a scalar subquery or EXISTS of a new view is checked with all rights; use IN or a join");
+          "a scalar subquery or EXISTS would run without that policy while the new view"
+              + " is checked; use IN or a join");
     }
   }
 
@@ -631,7 +633,9 @@ public final class Subqueries implements AutoCloseable {
 
   static EngineException failed(IOException e) {
     return new EngineException(
-        ErrorCode.CANNOT_READ_FROM_FILE_DESCRIPTOR, "a subquery can't be read: " + e, e);
+        ErrorCode.CANNOT_READ_FROM_FILE_DESCRIPTOR,
+        "a subquery can't read its data: " + IoFailures.describe(e),
+        e);
   }
 
   /** Replaces the subqueries and the session's functions in a constant by their values. */

@@ -243,7 +243,7 @@ public final class TableFunctions {
             () ->
                 EngineException.of(
                     ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
-                    "%s: the %s is %s, expected a text",
+                    "%s: the %s is %s, expected a constant string",
                     call.text(),
                     what,
                     argument.text()))

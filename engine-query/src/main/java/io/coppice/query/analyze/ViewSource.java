@@ -2,6 +2,7 @@ package io.coppice.query.analyze;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.error.IoFailures;
 import io.coppice.engine.view.TableVersion;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
@@ -172,7 +173,9 @@ final class ViewSource extends QuerySource {
 
   private static EngineException unplannable(IOException cause) {
     return new EngineException(
-        ErrorCode.CANNOT_READ_FROM_FILE_DESCRIPTOR, "the view can't be planned: " + cause, cause);
+        ErrorCode.CANNOT_READ_FROM_FILE_DESCRIPTOR,
+        "the view's query can't be planned: " + IoFailures.describe(cause),
+        cause);
   }
 
   @Override

@@ -78,7 +78,10 @@ public final class SubtotalsAnalyzer {
         };
     if (count > MAX_SETS) {
       throw EngineException.of(
-          ErrorCode.TOO_MANY_COLUMNS, "GROUP BY has more than %d grouping sets", MAX_SETS);
+          ErrorCode.TOO_MANY_COLUMNS,
+          "GROUP BY has more than %d grouping sets; use fewer keys in CUBE, or list only"
+              + " the sets that you need",
+          MAX_SETS);
     }
     return IntStream.range(0, (int) count)
         .mapToObj(

@@ -111,7 +111,7 @@ public final class WindowAnalyzer {
 
   private static void collect(Expression expression, Map<Window, Set<Over>> steps) {
     if (expression instanceof Over over) {
-      over.children().forEach(child -> refuse(child, "another one"));
+      over.children().forEach(child -> refuse(child, "another window function"));
       Window sorted =
           new Window(
               Optional.empty(),

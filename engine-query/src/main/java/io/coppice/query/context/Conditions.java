@@ -39,7 +39,7 @@ public final class Conditions {
     if (!compiled.filterable()) {
       throw EngineException.of(
           ErrorCode.ILLEGAL_TYPE_OF_COLUMN_FOR_FILTER,
-          "condition %s has type %s, expected UInt8; compare it with something",
+          "condition %s has type %s, expected UInt8; write a comparison, such as x != 0 or s != ''",
           condition.text(),
           compiled.type().text());
     }

@@ -138,7 +138,7 @@ public final class SessionFunctions {
     if (call.arguments().size() != count) {
       throw EngineException.of(
           ErrorCode.NUMBER_OF_ARGUMENTS_DOESNT_MATCH,
-          "%s: expected %d arguments",
+          "%s has the wrong number of arguments, expected %s",
           call.text(),
           count);
     }

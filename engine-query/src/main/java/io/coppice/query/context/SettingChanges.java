@@ -64,7 +64,7 @@ public final class SettingChanges {
         && custom.only(all).size() > CustomSettings.MAX_COUNT) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "a session may have at most %d custom settings",
+          "a session may have at most %d custom settings; reuse their names, or begin a new session",
           CustomSettings.MAX_COUNT);
     }
     return all;
@@ -182,7 +182,8 @@ public final class SettingChanges {
           name);
     } else if (name.equals(LimitKeys.ALLOW_DDL.name()) && !LimitKeys.ALLOW_DDL.in(current)) {
       throw EngineException.of(
-          ErrorCode.QUERY_IS_PROHIBITED, "can't change the setting allow_ddl once it is 0");
+          ErrorCode.QUERY_IS_PROHIBITED,
+          "can't change the setting allow_ddl once it is 0; use another session or user");
     }
   }
 

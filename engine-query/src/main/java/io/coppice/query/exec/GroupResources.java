@@ -33,7 +33,9 @@ public record GroupResources(
         SpillThreshold.ofGroupBy(never, allocator),
         () -> {
           throw new EngineException(
-              ErrorCode.MEMORY_LIMIT_EXCEEDED, "the groups do not fit in memory");
+              ErrorCode.MEMORY_LIMIT_EXCEEDED,
+              "the groups of an aggregation do not fit in memory, and this one cannot use"
+                  + " temporary files; give the query more memory");
         },
         read,
         allocator);

@@ -198,7 +198,8 @@ final class KeyPartitions implements AutoCloseable {
     if (piece.flip().getInt() != checksum(piece.array(), piece.limit())) {
       throw EngineException.of(
           ErrorCode.CHECKSUM_DOESNT_MATCH,
-          "the temporary file of a set is damaged at %d",
+          "the query's temporary file for IN or a similar set is damaged at byte %s; run"
+              + " the query again, and check the disk",
           extent.offset());
     }
     return ofLongs ? longs(piece) : strings(piece);

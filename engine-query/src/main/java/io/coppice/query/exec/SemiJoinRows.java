@@ -223,7 +223,9 @@ public final class SemiJoinRows extends ColumnRows {
             keys -> {
               resources.read().cancellation().check();
               if (closed) {
-                throw new EngineException(ErrorCode.QUERY_WAS_CANCELLED, "IN was stopped");
+                throw new EngineException(
+                    ErrorCode.QUERY_WAS_CANCELLED,
+                    "the query ended while the subquery of IN was being read");
               }
               members.add(keys, new int[0], 0);
             });

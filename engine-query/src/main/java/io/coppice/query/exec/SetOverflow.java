@@ -139,7 +139,8 @@ public final class SetOverflow implements ValueSet.Overflow, AutoCloseable {
   private static EngineException unreadable(IOException e) {
     return new EngineException(
         ErrorCode.CANNOT_READ_FROM_FILE_DESCRIPTOR,
-        "the temporary file of a set can't be read: " + IoFailures.describe(e),
+        "the query's temporary file for IN or a similar set can't be read: "
+            + IoFailures.describe(e),
         e);
   }
 

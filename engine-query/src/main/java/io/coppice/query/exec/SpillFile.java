@@ -154,7 +154,10 @@ public final class SpillFile implements AutoCloseable {
     input().read(offset, to);
     if (to.hasRemaining()) {
       throw EngineException.of(
-          ErrorCode.CANNOT_READ_ALL_DATA, "%s ends before its last page", disk.describe(path));
+          ErrorCode.CANNOT_READ_ALL_DATA,
+          "the query's temporary file %s is shorter than it was written; run the query"
+              + " again, and check the disk",
+          disk.describe(path));
     }
   }
 

@@ -51,7 +51,7 @@ public record ExplainOptions(
       if (!known.contains(name)) {
         throw EngineException.of(
             ErrorCode.UNKNOWN_SETTING,
-            "EXPLAIN: option %s is not supported here; there is %s",
+            "EXPLAIN: option %s is not supported for this kind of EXPLAIN; its options are: %s",
             name,
             known.isEmpty() ? "none" : String.join(", ", known));
       }

@@ -367,7 +367,9 @@ final class BucketLocation implements FileLocation {
     requirePlain(path);
     if (path.isEmpty() || path.endsWith("/")) {
       throw EngineException.of(
-          ErrorCode.BAD_ARGUMENTS, "%s is not the name of an object", bucket.describe(path));
+          ErrorCode.BAD_ARGUMENTS,
+          "can't write to %s: it names a directory, not an object; end the URL with a file name",
+          bucket.describe(path));
     }
     if (FileKeys.S3_TRUNCATE_ON_INSERT.in(settings)) {
       return new Upload(path, true);

@@ -176,7 +176,10 @@ public final class FileCall {
 
   private EngineException noText(String what) {
     return EngineException.of(
-        ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT, "%s: %s is not a constant text", kind.function(), what);
+        ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
+        "%s: %s must be a constant string",
+        kind.function(),
+        what);
   }
 
   private EngineException bad(String why) {

@@ -463,7 +463,8 @@ final class WebLocation implements FileLocation {
       }
       throw EngineException.of(
           ErrorCode.RECEIVED_ERROR_FROM_REMOTE_IO_SERVER,
-          "can't read %s: it was replaced during the read, or the server sent other than bytes %d-%d/%d",
+          "can't read %s: it was replaced during the read, or the server did not send the"
+              + " requested bytes %s-%s/%s; try again",
           shown(address),
           offset,
           offset + count - 1,

@@ -140,7 +140,9 @@ final class WebResponse extends BufferedParts {
         }
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
-        throw new EngineException(ErrorCode.QUERY_WAS_CANCELLED, "the thread was interrupted");
+        throw new EngineException(
+            ErrorCode.QUERY_WAS_CANCELLED,
+            "the thread was interrupted while url() waited for the web server");
       }
     }
   }

@@ -293,7 +293,7 @@ public final class Inserts {
     InsertSettings settings = settings(context, table);
     Optional<ProducerSequence> sequence = sequence();
     if (table.transaction().isPresent() && fromSpool()) {
-      throw TransactionErrors.unsupported("the inserts of spools");
+      throw TransactionErrors.unsupported("inserts that a Distributed table sends from its spool");
     }
     if (sequence.isPresent()) {
       return table.begin(settings, sequence.get());

@@ -86,7 +86,8 @@ final class SentRows implements AutoCloseable {
       throw calls.size() != 1
           ? readTwice()
           : new EngineException(
-              ErrorCode.NUMBER_OF_ARGUMENTS_DOESNT_MATCH, "expected input('structure')");
+              ErrorCode.NUMBER_OF_ARGUMENTS_DOESNT_MATCH,
+              "input() takes at most one argument, its structure, as in input('a Int32, b String')");
     }
     String structure =
         calls.get(0).arguments().isEmpty()
@@ -97,7 +98,9 @@ final class SentRows implements AutoCloseable {
           target.orElseThrow(
               () ->
                   new EngineException(
-                      ErrorCode.CANNOT_EXTRACT_TABLE_STRUCTURE, "input() needs a structure here"));
+                      ErrorCode.CANNOT_EXTRACT_TABLE_STRUCTURE,
+                      "the columns of input() cannot be inferred in this statement; give them, as in"
+                          + " input('a Int32, b String')"));
       structure =
           StructureReader.columns(
               columns.stream().map(ColumnDefinition::name).toList(),

@@ -3,6 +3,7 @@ package io.coppice.query.resolve;
 import io.coppice.base.check.Threshold;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.error.IoFailures;
 import io.coppice.engine.Table;
 import io.coppice.engine.mergetree.AbstractMergeTreeStorage;
 import io.coppice.engine.snapshot.EngineSnapshot;
@@ -249,7 +250,9 @@ public final class MutationResolver {
       }
     } catch (IOException e) {
       throw new EngineException(
-          ErrorCode.CANNOT_READ_FROM_FILE_DESCRIPTOR, "a subquery can't be read: " + e, e);
+          ErrorCode.CANNOT_READ_FROM_FILE_DESCRIPTOR,
+          "a subquery can't read its data: " + IoFailures.describe(e),
+          e);
     }
     bytes += listBytes;
     return new FunctionCall("tuple", List.of(), List.copyOf(members), false);

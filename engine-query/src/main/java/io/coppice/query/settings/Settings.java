@@ -211,7 +211,11 @@ public final class Settings {
     try {
       return name.isEmpty() ? java.time.ZoneOffset.UTC : ZoneId.of(name);
     } catch (DateTimeException e) {
-      throw EngineException.of(ErrorCode.BAD_ARGUMENTS, "%s: unknown zone %s", TIMEZONE, name);
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS,
+          "%s: unknown time zone %s; give a name such as Europe/Berlin or UTC",
+          TIMEZONE,
+          name);
     }
   }
 

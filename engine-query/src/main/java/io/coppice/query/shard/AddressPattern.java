@@ -34,7 +34,10 @@ final class AddressPattern {
   static List<List<String>> shards(String pattern, long most) {
     if (pattern.length() > MAX_CHARS
         || pattern.chars().filter(c -> c == '{').count() > MAX_BRACES) {
-      throw new EngineException(ErrorCode.BAD_ARGUMENTS, "the address pattern is too long");
+      throw new EngineException(
+          ErrorCode.BAD_ARGUMENTS,
+          "the pattern of server addresses is too long or has too many braces; shorten"
+              + " it, or define a cluster");
     }
     long left = Math.min(most, MAX_ADDRESSES);
     List<List<String>> shards = new ArrayList<>();

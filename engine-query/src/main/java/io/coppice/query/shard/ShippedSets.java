@@ -2,6 +2,7 @@ package io.coppice.query.shard;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.error.IoFailures;
 import io.coppice.distributed.cluster.Cluster;
 import io.coppice.engine.DistributedTable;
 import io.coppice.engine.EngineObjects;
@@ -236,7 +237,9 @@ public final class ShippedSets implements AutoCloseable {
       collect(rows, named.orElse(List.of()), tables.get(name));
     } catch (IOException e) {
       throw new EngineException(
-          ErrorCode.CANNOT_READ_FROM_FILE_DESCRIPTOR, "a subquery can't be read: " + e, e);
+          ErrorCode.CANNOT_READ_FROM_FILE_DESCRIPTOR,
+          "a subquery can't read its data: " + IoFailures.describe(e),
+          e);
     }
     return name;
   }

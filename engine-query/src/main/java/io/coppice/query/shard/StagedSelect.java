@@ -90,7 +90,8 @@ public record StagedSelect(Select select, List<String> names) {
   private static EngineException refused(Request request, String where) {
     return EngineException.of(
         ErrorCode.NOT_IMPLEMENTED,
-        "the query stage %s is not supported %s",
+        "another server has asked this shard to run a query up to the stage %s, which"
+            + " is not supported %s",
         request.stage(),
         where);
   }

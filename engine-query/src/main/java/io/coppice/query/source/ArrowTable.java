@@ -52,7 +52,7 @@ public final class ArrowTable implements ProgramTable {
         || columns.stream().map(OutputColumn::name).distinct().count() < columns.size()) {
       throw EngineException.of(
           ErrorCode.INCORRECT_NUMBER_OF_COLUMNS,
-          "an Arrow table needs columns of different names, found %s",
+          "an Arrow table needs at least one column, and no two with the same name; found %s",
           columns.stream().map(OutputColumn::name).toList());
     }
   }

@@ -74,7 +74,8 @@ public final class IterableTable<T> implements ProgramTable {
     if (positions.length != all.size()) {
       throw EngineException.of(
           ErrorCode.INCORRECT_NUMBER_OF_COLUMNS,
-          "the structure has %d columns, and %s has %d components",
+          "the structure of a Java input table has %s columns, but its class %s has %s"
+              + " components; give one column for each component",
           all.size(),
           type.getName(),
           positions.length);

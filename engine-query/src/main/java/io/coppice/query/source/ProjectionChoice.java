@@ -3,6 +3,7 @@ package io.coppice.query.source;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.error.IoFailures;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
@@ -69,7 +70,7 @@ final class ProjectionChoice {
     } catch (IOException e) {
       throw new EngineException(
           ErrorCode.CANNOT_READ_FROM_FILE_DESCRIPTOR,
-          "the indexes of table " + table.name() + " can't be read: " + e,
+          "the indexes of table " + table.name() + " can't be read: " + IoFailures.describe(e),
           e);
     }
   }

@@ -2,6 +2,7 @@ package io.coppice.query.standard;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.error.IoFailures;
 import io.coppice.engine.table.AddedChecks;
 import io.coppice.engine.table.FormerNames;
 import io.coppice.engine.table.TranslationBasis;
@@ -560,7 +561,7 @@ final class AlterBinder {
     } catch (IOException e) {
       throw new EngineException(
           ErrorCode.CANNOT_READ_FROM_FILE_DESCRIPTOR,
-          "can't read table " + table.name().text() + ": " + e,
+          "can't read table " + table.name().text() + ": " + IoFailures.describe(e),
           e);
     }
   }

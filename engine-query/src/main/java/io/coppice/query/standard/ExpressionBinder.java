@@ -557,7 +557,8 @@ final class ExpressionBinder {
             : Calls.check(
                 absent,
                 ErrorCode.ARGUMENT_OUT_OF_BOUND,
-                "a row of an outer join has only NULLs, and may be missing; count a key of the join"),
+                "a whole row from an outer join has only NULLs, so it cannot be told from a"
+                    + " missing match; count a key column of the join instead"),
         whole);
   }
 
@@ -781,7 +782,9 @@ final class ExpressionBinder {
     if (!afterGrouping) {
       throw EngineException.of(
           ErrorCode.ILLEGAL_AGGREGATION,
-          "an aggregate function uses only the columns of an outer query, so it cannot stand in its FROM, WHERE or GROUP BY");
+          "an aggregate function uses only the columns of an outer query, so it belongs"
+              + " to that query, and is not allowed in its FROM, WHERE or GROUP BY; move the"
+              + " subquery to SELECT or HAVING");
     }
     return forSubquery(aggregate);
   }

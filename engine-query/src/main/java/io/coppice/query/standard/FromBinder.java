@@ -404,7 +404,9 @@ final class FromBinder {
     return Calls.check(
             binding.comparisons.chain("and", signs),
             ErrorCode.ARGUMENT_OUT_OF_BOUND,
-            "an array, a map or a tuple of an outer join may be NULL; its side needs a NOT NULL column of another type")
+            "an array, a map or a tuple of an outer join may be NULL, because its row"
+                + " cannot be told from a missing match; add a NOT NULL column of another type to"
+                + " that side of the join")
         .as(PlainType.BOOL);
   }
 

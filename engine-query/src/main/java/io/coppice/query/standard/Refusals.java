@@ -2,6 +2,7 @@ package io.coppice.query.standard;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.table.UnstoredColumns;
 import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.type.DataType;
 import io.coppice.query.context.Context;
@@ -22,7 +23,7 @@ final class Refusals {
   /** Throws a refusal that names the setting which forces the statement, unless that is set. */
   static void unlessForced(Context context, EngineException refusal) {
     if (!ChangeKeys.COPPICE_ALLOW_VALUE_LOSS.in(context.settings())) {
-      throw refusal.within("without " + ChangeKeys.COPPICE_ALLOW_VALUE_LOSS + " = 1");
+      throw UnstoredColumns.forceable(refusal);
     }
   }
 

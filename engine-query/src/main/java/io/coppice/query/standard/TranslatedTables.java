@@ -46,7 +46,7 @@ public final class TranslatedTables {
         outdated = true;
         throw new EngineException(
             ErrorCode.ABORTED,
-            "a table was renamed or altered while the statement began; run it again");
+            "a table was renamed or altered as the statement began; run it again");
       }
     }
   }

@@ -217,7 +217,8 @@ public final class ViewSources {
         || !columnsOf(body(stored)).containsAll(columnsOf(same))
         || !QueryTables.of(same).all().equals(QueryTables.of(body(stored)).all())) {
       throw EngineException.of(
-          ErrorCode.NOT_IMPLEMENTED, "its statement now names other tables or columns");
+          ErrorCode.NOT_IMPLEMENTED,
+          "its original CREATE statement would now read other tables or columns");
     }
     return same;
   }

@@ -78,7 +78,8 @@ final class AccessStatements {
       if (define.mode() == AccessStatement.Mode.ATTACH) {
         throw new EngineException(
             ErrorCode.SYNTAX_ERROR,
-            "ATTACH of a user, role or other access entity is only the stored form; use CREATE");
+            "ATTACH of a user, role or other access entity is used only in stored"
+                + " definitions, and cannot be run; use CREATE");
       }
       List<Clause> clauses =
           define.clauses().stream()
@@ -107,7 +108,9 @@ final class AccessStatements {
         .orElseThrow(
             () ->
                 new EngineException(
-                    ErrorCode.UNKNOWN_USER, "this session has no current user; name one"));
+                    ErrorCode.UNKNOWN_USER,
+                    "this session does not run as a user, so there is no current user; write a"
+                        + " user's name in the statement"));
   }
 
   private Ref named(Ref ref) {

@@ -196,7 +196,10 @@ final class CatalogStatements {
   void attach(AttachTable attach) {
     if (attach.from().isPresent()) {
       throw EngineException.of(
-          ErrorCode.NOT_IMPLEMENTED, "the statement %s is not supported yet", attach.text());
+          ErrorCode.NOT_IMPLEMENTED,
+          "the statement %s is not supported yet; create the table, and attach the parts"
+              + " with ALTER TABLE … ATTACH PARTITION",
+          attach.text());
     }
     engine.attachStorage(full(attach.table()), attach.ifNotExists());
   }

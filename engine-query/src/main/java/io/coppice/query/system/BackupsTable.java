@@ -40,7 +40,11 @@ final class BackupsTable {
         "",
         "",
         BackupState.Status.RESTORE_FAILED,
-        Optional.of(new EngineException(ErrorCode.UNFINISHED, "interrupted: " + entry.statement())),
+        Optional.of(
+            new EngineException(
+                ErrorCode.UNFINISHED,
+                "this RESTORE was interrupted; run it again, or give it up with SYSTEM ABANDON RESTORE: "
+                    + entry.statement())),
         entry.started(),
         Optional.empty(),
         BackupState.Totals.NONE,

@@ -134,7 +134,8 @@ final class AccessChanges {
       if (clause instanceof Clause.InStorage in && !in.storage().equals(storage)) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
-            "there is no access storage %s to write to; there is %s",
+            "there is no access storage %s to write to; this server stores users and roles"
+                + " in %s, so name that or leave IN out",
             in.storage(),
             storage);
       }

@@ -77,7 +77,7 @@ final class EntityText {
     }
     for (Optional<Script.Item> item = script.next(); item.isPresent(); item = script.next()) {
       if (!(item.get().statement() instanceof AccessStatement.Grant grant)) {
-        throw wrong("only grants behind the definition");
+        throw wrong("only GRANT statements after the definition");
       }
       Map<UUID, Boolean> roles = new HashMap<>(entity.roles());
       grant.roles().listed().forEach(role -> roles.put(id(role).id(), grant.option()));
@@ -118,6 +118,7 @@ final class EntityText {
 
   private static EngineException wrong(String expected) {
     return new EngineException(
-        ErrorCode.INCORRECT_ACCESS_ENTITY_DEFINITION, "expected " + expected);
+        ErrorCode.INCORRECT_ACCESS_ENTITY_DEFINITION,
+        "the stored definition is malformed: expected " + expected);
   }
 }

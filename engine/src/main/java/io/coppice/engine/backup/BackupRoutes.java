@@ -115,7 +115,11 @@ final class BackupRoutes {
         requireNoBrokenFiles(table);
       } catch (EngineException e) {
         Cancellation.current().check();
-        EngineException failure = e.within("the spool of " + table.name().text() + " is not sent");
+        EngineException failure =
+            e.within(
+                "the rows that are queued in the Distributed table "
+                    + table.name().text()
+                    + " could not be sent");
         if (!lenient) {
           throw new EngineException(
               failure.code(),

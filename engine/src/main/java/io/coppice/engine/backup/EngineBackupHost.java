@@ -208,7 +208,11 @@ public final class EngineBackupHost implements BackupHost {
             result.host().id(),
             new EngineException(
                 result.inactive() ? ErrorCode.NO_ACTIVE_REPLICAS : ErrorCode.TIMEOUT_EXCEEDED,
-                "host " + result.host() + " is " + result.state()));
+                "host "
+                    + result.host()
+                    + " has not finished its part of the statement, and is "
+                    + result.state()
+                    + "; check that host, and see system.distributed_ddl_queue"));
       } else if (result.status().get().code() != 0) {
         failures.put(result.host().id(), failure(result));
       }

@@ -198,7 +198,8 @@ public final class AsyncInsertBatch {
       EngineException lost =
           EngineException.of(
               ErrorCode.ABORTED,
-              "writing asynchronous inserts into table %s was interrupted",
+              "writing asynchronous inserts into table %s was interrupted; check the table"
+                  + " before you insert the rows again",
               key.table().name().text());
       entries.forEach(entry -> entry.result().completeExceptionally(lost)); // if nothing else did
       written.complete(null);

@@ -134,7 +134,7 @@ public final class BlockwiseInsert implements StorageInsert {
         throw EngineException.of(
             ErrorCode.TOO_MANY_ROWS_OR_BYTES,
             "a batch of %d blocks is too large for the deduplication window of table %s,"
-                + " which has %d entries",
+                + " which has %d entries; send fewer blocks in one batch",
             ids.tokens().size(),
             mergeTree.name().text(),
             window);

@@ -415,7 +415,10 @@ public final class Catalog {
 
   private EngineException notA(String what, String path) {
     return EngineException.of(
-        ErrorCode.INCORRECT_DATA, "%s: expected an ATTACH of a %s", disk.describe(path), what);
+        ErrorCode.INCORRECT_DATA,
+        "%s is damaged: expected the ATTACH statement of a %s; restore the file from a backup",
+        disk.describe(path),
+        what);
   }
 
   private UUID uuid(String text, String path) {

@@ -115,7 +115,10 @@ public final class Workloads {
         "would be a second root; name its parent with IN");
     Optional<String> above = create.parent();
     while (above.isPresent()) {
-      require(!above.get().equals(create.name()), create.name(), "would be below itself");
+      require(
+          !above.get().equals(create.name()),
+          create.name(),
+          "would be its own ancestor; name another parent after IN");
       require(others.containsKey(above.get()), above.get(), "does not exist");
       above = others.remove(above.get()).parent();
     }

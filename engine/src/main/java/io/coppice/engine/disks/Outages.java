@@ -51,7 +51,11 @@ public final class Outages {
           && !DiskCheck.parts(disk.root().within(Layout.store(table))).isEmpty()) {
         Optional<String> failure = probe(disk).failure();
         if (failure.isPresent()) {
-          throw EngineException.of(ErrorCode.S3_ERROR, "disk %s: %s", disk.name(), failure.get());
+          throw EngineException.of(
+              ErrorCode.S3_ERROR,
+              "the object store of disk %s is not available: %s",
+              disk.name(),
+              failure.get());
         }
       }
     }

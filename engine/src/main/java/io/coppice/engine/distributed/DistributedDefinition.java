@@ -54,7 +54,8 @@ record DistributedDefinition(
     if (table.isEmpty()) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "table %s: the name of the remote table is empty",
+          "table %s: the name of the remote table is empty; give the shards' table as the"
+              + " third argument of Distributed",
           create.table());
     }
     Map<String, Literal> known = new LinkedHashMap<>(create.settings());

@@ -98,7 +98,10 @@ public final class LocalShardConnection implements ShardConnection {
     if (!(Parser.statement(request.query()) instanceof Insert statement)
         || statement.table().isEmpty()) {
       throw EngineException.of(
-          ErrorCode.INCORRECT_DATA, "expected an INSERT into a table, found %s", request.query());
+          ErrorCode.INCORRECT_DATA,
+          "the rows for the local shard came with a statement that is not an INSERT into"
+              + " a table: %s",
+          request.query());
     }
     InsertRoute table = tables.insertRoute(statement.table().get().in(database));
     List<ColumnDefinition> columns = columns(table, statement);

@@ -97,7 +97,7 @@ public final class PositionCopies {
       undoing.clear();
       confirming.forEach(step -> afterStatement("confirm the positions of producers", step));
     } finally {
-      undoing.forEach(step -> afterStatement("take back the marks of producers", step));
+      undoing.forEach(step -> afterStatement("take back the positions of producers", step));
     }
   }
 
@@ -195,7 +195,7 @@ public final class PositionCopies {
         throw e; // the rows may still appear, so the positions stay unknown
       }
       afterStatement(
-          "take back the marks of producers",
+          "take back the positions of producers",
           () -> {
             if (table.reader().visibleRowCount() == 0) {
               undo.run();
@@ -204,7 +204,7 @@ public final class PositionCopies {
       throw e;
     }
     afterStatement(
-        "copy the marks of producers",
+        "copy the positions of producers",
         () -> {
           PositionCopy copy =
               new PositionCopy(

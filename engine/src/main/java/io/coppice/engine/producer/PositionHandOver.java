@@ -245,7 +245,7 @@ public final class PositionHandOver {
         .forEach(
             table ->
                 PositionCopies.afterStatement(
-                    "record that marks of producers were copied",
+                    "record that positions of producers were copied",
                     () -> table.positions().edit(any -> true, change)));
   }
 

@@ -108,7 +108,10 @@ public final class SharedDrops {
   private void finish(String file, List<String> lines) throws IOException {
     if (lines.size() != 3 || !lines.get(0).equals(HEAD)) {
       throw EngineException.of(
-          ErrorCode.UNKNOWN_FORMAT_VERSION, "expected '%s' and two more lines", HEAD);
+          ErrorCode.UNKNOWN_FORMAT_VERSION,
+          "the record of the drop is damaged, or a newer release wrote it: expected '%s'"
+              + " and two more lines",
+          HEAD);
     }
     ObjectDisk objects =
         resources
@@ -118,7 +121,9 @@ public final class SharedDrops {
             .orElseThrow(
                 () ->
                     EngineException.of(
-                        ErrorCode.UNKNOWN_DISK, "%s is not an S3 disk", lines.get(1)));
+                        ErrorCode.UNKNOWN_DISK,
+                        "disk %s, which holds the table's objects, is no longer configured as an S3 disk",
+                        lines.get(1)));
     Replication.Place place = resources.replication().orElseThrow().place(lines.get(2));
     if (DroppedObjects.delete(
         place.ensemble().session(), place.paths().shared(), objects.store())) {

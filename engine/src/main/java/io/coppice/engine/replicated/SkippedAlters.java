@@ -59,6 +59,9 @@ public final class SkippedAlters {
   private static final String FILE = "skipped_alters.txt";
   private static final String HEAD = "format version: 1";
   private static final String ZNODE = "temp/coppice_v1_skipped_alters";
+  private static final String REPAIR =
+      "The table's file %s and its znode %s are copies; replace a damaged one with the other"
+          .formatted(FILE, ZNODE);
   private static final Pattern ENTRY = Pattern.compile("([0-9]{1,18}) ([0-9]{1,18})$");
   private static final int LIMIT_BYTES = 16 << 20;
   private static final String COLUMN = "column ";
@@ -103,14 +106,19 @@ public final class SkippedAlters {
     if (lines.indexOf(HEAD) != 0) {
       throw EngineException.of(
           ErrorCode.UNKNOWN_FORMAT_VERSION,
-          "%s is damaged, or a newer release wrote it: it does not begin with '%s'",
+          "%s is damaged, or a newer release wrote it: it does not begin with '%s'. Use"
+              + " that release. %s",
           source,
-          HEAD);
+          HEAD,
+          REPAIR);
     }
     Matcher last = ENTRY.matcher(text);
     if (!last.find()) {
       throw EngineException.of(
-          ErrorCode.INCORRECT_DATA, "%s is damaged: its last entry is incomplete", source);
+          ErrorCode.INCORRECT_DATA,
+          "%s is damaged: its last entry is incomplete. %s",
+          source,
+          REPAIR);
     }
     return new Notes(
         lines.stream().skip(1).findFirst().map(FileNames::unescape).map(Parser::createTable),
@@ -150,7 +158,7 @@ public final class SkippedAlters {
     } catch (SessionLostException e) {
       replica().log(Level.DEBUG, "its refused ALTERs are read later: %s", e.getMessage());
     } catch (IOException e) {
-      throw IoFailures.ofWrite("note the refused ALTERs of " + table.name().text(), e);
+      throw IoFailures.ofWrite("record the skipped ALTERs of " + table.name().text(), e);
     }
   }
 

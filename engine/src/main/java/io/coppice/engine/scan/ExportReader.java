@@ -126,7 +126,8 @@ final class ExportReader extends ArrowReader {
       } else {
         throw EngineException.of(
             ErrorCode.VALUE_IS_OUT_OF_RANGE_OF_DATA_TYPE,
-            "can't export the value %d of %s, of type %s, as %s",
+            "can't export the value %s of column %s, of type %s: it does not fit the Arrow"
+                + " type %s; filter such rows out, or leave the column out",
             value,
             from.getName(),
             type.text(),

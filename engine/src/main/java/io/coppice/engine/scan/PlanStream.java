@@ -69,7 +69,10 @@ final class PlanStream implements BatchStream {
   @Override
   public VectorSchemaRoot batch() {
     return current
-        .orElseThrow(() -> new IllegalStateException("there is no current batch"))
+        .orElseThrow(
+            () ->
+                new IllegalStateException(
+                    "there is no current batch: next() has not returned true"))
         .batch();
   }
 

@@ -249,7 +249,10 @@ public final class TableScan {
   private static void require(boolean valid, String option, long value) {
     if (!valid) {
       throw EngineException.of(
-          ErrorCode.BAD_ARGUMENTS, "invalid option of a scan: %s can't be %d", option, value);
+          ErrorCode.BAD_ARGUMENTS,
+          "the scan's option %s can't be %s; give a positive number",
+          option,
+          value);
     }
   }
 

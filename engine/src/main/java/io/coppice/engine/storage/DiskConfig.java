@@ -44,7 +44,11 @@ public sealed interface DiskConfig {
   record Plain(String name, Disk disk, long keepFreeBytes) implements DiskConfig {
     public Plain {
       Names.requirePlain("disk", name);
-      Check.argument(keepFreeBytes >= 0, "disk %s keeps %d bytes free", name, keepFreeBytes);
+      Check.argument(
+          keepFreeBytes >= 0,
+          "disk %s is set to keep %s bytes free, expected 0 or more",
+          name,
+          keepFreeBytes);
     }
 
     public Plain withKeepFreeBytes(long bytes) {
@@ -89,7 +93,11 @@ public sealed interface DiskConfig {
   record Cache(String name, String disk, Disk directory, long maxSizeBytes) implements DiskConfig {
     public Cache {
       Names.requirePlain("disk", name);
-      Check.argument(maxSizeBytes > 0, "cache %s of %d bytes", name, maxSizeBytes);
+      Check.argument(
+          maxSizeBytes > 0,
+          "the size of cache disk %s is %s bytes, expected 1 or more",
+          name,
+          maxSizeBytes);
     }
   }
 }

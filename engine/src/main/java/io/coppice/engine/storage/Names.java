@@ -36,7 +36,8 @@ final class Names {
 
   static void requireSome(String place, String kind, List<?> elements) {
     if (elements.isEmpty()) {
-      throw EngineException.of(ErrorCode.NO_ELEMENTS_IN_CONFIG, "%s has no %s", place, kind);
+      throw EngineException.of(
+          ErrorCode.NO_ELEMENTS_IN_CONFIG, "%s has no %s; add at least one", place, kind);
     }
   }
 }

@@ -32,7 +32,10 @@ public record StorageConfig(
         Stream.concat(Stream.of(DiskConfig.DEFAULT), disks.stream().map(DiskConfig::name))
             .toList());
     Names.requireDistinct(place, "policy", policies.stream().map(StoragePolicy::name).toList());
-    Check.argument(keepFreeBytes >= 0, "the data directory keeps %d bytes free", keepFreeBytes);
+    Check.argument(
+        keepFreeBytes >= 0,
+        "the data directory is set to keep %s bytes free, expected 0 or more",
+        keepFreeBytes);
     disks = List.copyOf(disks);
     policies = List.copyOf(policies);
   }

@@ -30,7 +30,11 @@ public record Volume(
   public Volume {
     Names.requirePlain("volume", name);
     Names.requireSome("volume " + name, "disk", disks);
-    Check.argument(maxPartBytes >= 0, "volume %s takes parts of %d bytes", name, maxPartBytes);
+    Check.argument(
+        maxPartBytes >= 0,
+        "the largest part size of volume %s is %s bytes, expected 0 or more",
+        name,
+        maxPartBytes);
     disks = List.copyOf(disks);
   }
 

@@ -60,7 +60,9 @@ public final class PartitionIds {
     if (partition instanceof PartitionId.Id id) {
       if (!id.id().matches("[A-Za-z0-9-]+")) {
         throw EngineException.of(
-            ErrorCode.INVALID_PARTITION_VALUE, "'%s' is not a valid partition id", id.id());
+            ErrorCode.INVALID_PARTITION_VALUE,
+            "'%s' is not a valid partition id; system.parts lists the ids in its column partition_id",
+            id.id());
       }
       return id.id();
     }

@@ -59,6 +59,9 @@ public final class DetachedHistory {
   private static final String IDS = "ids_v1 ";
   private static final String LOG_HEAD = "frozen_v1\thead";
   private static final String LOG = "frozen_v1\tlog";
+  private static final String LAST_RESORT =
+      "delete the file; detached and frozen parts are then attached without the ALTERs that they"
+          + " have missed, and can have wrong values";
   private static final int LIMIT_BYTES = 256 << 20;
 
   private final Disk directory;
@@ -85,17 +88,20 @@ public final class DetachedHistory {
       if (!lines.get(0).equals(HEAD)) {
         throw EngineException.of(
             ErrorCode.UNKNOWN_FORMAT_VERSION,
-            "%s is damaged, or a newer release wrote it: it does not begin with '%s'",
+            "%s is damaged, or a newer release wrote it: it does not begin with '%s'. Use"
+                + " that release, or %s",
             directory.describe(FILE),
-            HEAD);
+            HEAD,
+            LAST_RESORT);
       }
       for (String line : lines.subList(1, lines.size())) {
         String[] fields = line.split("\t", 3);
         if (fields.length < 3) {
           throw EngineException.of(
               ErrorCode.CORRUPTED_DATA,
-              "%s is damaged: it has a line without a command",
-              directory.describe(FILE));
+              "%s is damaged: it has a line without a command. Restore it from a copy, or %s",
+              directory.describe(FILE),
+              LAST_RESORT);
         }
         missed
             .computeIfAbsent(fields[0] + "\t" + fields[1], key -> new ArrayList<>())

@@ -721,8 +721,7 @@ public final class PartIntake {
       LoadedPart seen = change.seen(part, definition);
       for (ColumnDefinition column : definition.storedColumns()) {
         if (!seen.holds(column.name()) && !UnstoredColumns.hasFixedValue(column)) {
-          throw UnstoredColumns.lacksValue(table.name(), column)
-              .within("without " + ChangeKeys.COPPICE_ALLOW_VALUE_LOSS + " = 1");
+          throw UnstoredColumns.forceable(UnstoredColumns.lacksValue(table.name(), column));
         }
         readsDefaults |= !seen.holds(column.name());
         // An ALTER sees only the detached parts of its own replica.

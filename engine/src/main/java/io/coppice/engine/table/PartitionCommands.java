@@ -339,7 +339,9 @@ public final class PartitionCommands {
     for (TableState table : of) {
       if (!table.isOpen()) {
         throw EngineException.of(
-            ErrorCode.UNKNOWN_TABLE, "table %s was removed meanwhile", table.name().text());
+            ErrorCode.UNKNOWN_TABLE,
+            "table %s was dropped or detached while the statement ran",
+            table.name().text());
       }
     }
     boolean renamed = false;

@@ -50,8 +50,8 @@ public final class PatchLimits {
       return Optional.of(
           "table "
               + table.name().text()
-              + " is replicated, and patch parts are not written for such; use ALTER TABLE …"
-              + " UPDATE");
+              + " is replicated, and lightweight updates need a non-replicated table; use ALTER"
+              + " TABLE … UPDATE");
     }
     return table.definition().columns().stream()
         .map(ColumnDefinition::name)
@@ -70,7 +70,9 @@ public final class PatchLimits {
   static Optional<String> obstacle(
       TableState.Present schema, List<Part> parts, Alter.Update update) {
     return changesExpiry(schema.definition(), update)
-        ? Optional.of("a patch cannot change when rows expire; use ALTER TABLE … UPDATE")
+        ? Optional.of(
+            "a lightweight update cannot change a column that a TTL depends on; use ALTER"
+                + " TABLE … UPDATE")
         : unstoredInput(schema, parts, update);
   }
 

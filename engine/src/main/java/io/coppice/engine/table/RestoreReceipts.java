@@ -57,7 +57,8 @@ public record RestoreReceipts(TableState table, PartitionCommands commands, Stri
       if (lines.indexOf(HEADER) != 0 || !lines.stream().allMatch(line -> line.contains(" "))) {
         throw EngineException.of(
             ErrorCode.UNKNOWN_FORMAT_VERSION,
-            "the RESTORE record %s is damaged, or a newer release wrote it: expected '%s'",
+            "the RESTORE record %s is damaged, or a newer release wrote it: expected '%s';"
+                + " use the release that began the RESTORE, or restore AS another table",
             table.directory().describe(file),
             HEADER);
       }

@@ -962,7 +962,9 @@ public final class TableMerges {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new EngineException(
-          ErrorCode.QUERY_WAS_CANCELLED, "waiting for running merges was interrupted", e);
+          ErrorCode.QUERY_WAS_CANCELLED,
+          "the statement was interrupted while it waited for running merges; run it again",
+          e);
     }
   }
 }

@@ -313,7 +313,9 @@ public final class TableMoves implements WorkSource {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new EngineException(
-          ErrorCode.QUERY_WAS_CANCELLED, "waiting for a running merge was interrupted", e);
+          ErrorCode.QUERY_WAS_CANCELLED,
+          "the move was interrupted while it waited for a running merge; run it again",
+          e);
     }
   }
 

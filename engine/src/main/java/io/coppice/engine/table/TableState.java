@@ -579,7 +579,8 @@ public final class TableState {
       if (!parts.isActive(source)) {
         throw EngineException.of(
             ErrorCode.ABORTED,
-            "table %s: part %s was dropped while it was being merged or mutated",
+            "table %s: part %s was dropped while it was being merged or mutated, so the"
+                + " result is discarded",
             name().text(),
             source);
       }

@@ -72,7 +72,8 @@ public final class UniqueKey {
           && holds(table.create())) {
         throw EngineException.of(
             ErrorCode.CANNOT_UPDATE_COLUMN,
-            "%s can only be set to 0 in table %s, whose primary key is unique",
+            "%s can only be set to 0 in table %s, whose primary key is unique, because a"
+                + " deleted row that comes back could repeat a key; insert the row again instead",
             set.column(),
             table.name().text());
       }

@@ -267,11 +267,21 @@ public final class UnstoredColumns {
             part instanceof FunctionCall call && !ExpressionCompiler.deterministic(call.name()));
   }
 
+  /** Adds to a refusal the setting that forces the statement, and its risk. */
+  public static EngineException forceable(EngineException refusal) {
+    return new EngineException(
+        refusal.code(),
+        "%s. With %s = 1 the statement runs anyway, and can store wrong values"
+            .formatted(refusal.getMessage(), ChangeKeys.COPPICE_ALLOW_VALUE_LOSS),
+        refusal);
+  }
+
   public static EngineException lacksValue(TableName table, ColumnDefinition column) {
     boolean computed = column.expression().isPresent();
     return EngineException.of(
         computed ? ErrorCode.NOT_IMPLEMENTED : ErrorCode.CANNOT_INSERT_NULL_IN_ORDINARY_COLUMN,
-        "a row of table %s has no value for the new column %s, %s",
+        "a row of table %s has no value for the new column %s, %s; rows that were"
+            + " written without the column need a constant default for it",
         table.text(),
         column.name(),
         computed ? "whose default is not constant" : "which is NOT NULL");

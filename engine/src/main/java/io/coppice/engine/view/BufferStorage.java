@@ -32,7 +32,8 @@ public final class BufferStorage extends PartlessStorage implements ViewTable {
     if (arguments.size() < 9 || arguments.size() > 12) {
       throw EngineException.of(
           ErrorCode.NUMBER_OF_ARGUMENTS_DOESNT_MATCH,
-          "table %s: engine Buffer takes a database, a table and 7 to 10 numbers",
+          "table %s: engine Buffer takes a database, a table and 7 to 10 numbers, as in"
+              + " Buffer(db, t, 1, 10, 100, 10000, 1000000, 10000000, 100000000)",
           self.text());
     }
     List<String> names =

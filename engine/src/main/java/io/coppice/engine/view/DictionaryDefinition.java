@@ -243,7 +243,10 @@ public record DictionaryDefinition(TableName name, CreateTable create) {
     String host = address.getHostString();
     if (!host.matches("[\\w.:-]+")) {
       throw EngineException.of(
-          ErrorCode.BAD_ARGUMENTS, "dictionary %s: HOST must be the name of one host", name.text());
+          ErrorCode.BAD_ARGUMENTS,
+          "dictionary %s: the HOST of its source must be one host name or address, not a"
+              + " list or a pattern",
+          name.text());
     }
     return parsed(
         "SELECT * FROM "

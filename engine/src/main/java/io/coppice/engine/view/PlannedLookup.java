@@ -19,7 +19,8 @@ public record PlannedLookup(CreateTable create) implements StoredObjects, Stored
     if (join ? !SmallEngines.isAnyJoin(create) : create.dictionary().isEmpty()) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "%s is not a %s in the backup",
+          "the backup's table %s is used as a %s, but is not one; check the name in the"
+              + " definition that uses it",
           create.name().text(),
           join ? "Join table" : "dictionary");
     }

@@ -3,6 +3,7 @@ package io.coppice.engine.view;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.error.IoFailures;
 import io.coppice.engine.Engine;
 import io.coppice.engine.MergeTable;
 import io.coppice.engine.Storage;
@@ -369,7 +370,9 @@ public final class ViewDefinitions {
       return queries().columns(engine, query, rows, target);
     } catch (IOException e) {
       throw new EngineException(
-          ErrorCode.CANNOT_READ_FROM_FILE_DESCRIPTOR, "the view's query can't be planned: " + e, e);
+          ErrorCode.CANNOT_READ_FROM_FILE_DESCRIPTOR,
+          "the view's query can't be planned: " + IoFailures.describe(e),
+          e);
     }
   }
 
