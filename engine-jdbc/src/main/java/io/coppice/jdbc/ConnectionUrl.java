@@ -149,7 +149,8 @@ record ConnectionUrl(
               default -> config.withBackgroundThreads(Integer.parseInt(value));
             };
       } catch (IllegalArgumentException e) {
-        throw new IllegalArgumentException("invalid option " + option, e);
+        throw new IllegalArgumentException(
+            "the URL has an invalid option " + option + "; docs/java/jdbc.md lists the values", e);
       }
     }
     return config;

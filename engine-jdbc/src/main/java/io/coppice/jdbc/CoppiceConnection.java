@@ -336,7 +336,8 @@ final class CoppiceConnection extends Unwrappable implements Connection {
         () -> {
           Optional<Transaction> open = session.transaction();
           if (autoCommit && open.isEmpty()) {
-            throw Errors.unsupported("a commit or rollback while auto-commit is on");
+            throw Errors.unsupported(
+                "a commit or rollback while auto-commit is on", "call setAutoCommit(false) first");
           }
           modeInDoubt = false;
           open.ifPresent(end);

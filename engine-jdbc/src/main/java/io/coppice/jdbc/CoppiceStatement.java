@@ -402,7 +402,7 @@ class CoppiceStatement extends Unwrappable implements Statement {
 
   @Override
   public final void setLargeMaxRows(long rows) throws SQLException {
-    requireOption("the most rows", rows);
+    requireOption("the maximum number of rows", rows);
     maxRows = rows;
   }
 

@@ -189,7 +189,8 @@ final class JdbcValues {
 
   private static void requireLength(int found, long length) throws SQLException {
     if (length != TO_THE_END && found != length) {
-      throw Errors.usage("a stream has the length " + found + ", expected " + length);
+      throw Errors.usage(
+          "the stream of a parameter has the length " + found + ", expected " + length);
     }
   }
 

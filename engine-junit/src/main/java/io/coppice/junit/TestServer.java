@@ -122,7 +122,8 @@ public final class TestServer {
   }
 
   private CoppiceServer server() {
-    return running.orElseThrow(() -> new IllegalStateException(this + " is stopped"));
+    return running.orElseThrow(
+        () -> new IllegalStateException(this + " is stopped; call start() first"));
   }
 
   public boolean isRunning() {

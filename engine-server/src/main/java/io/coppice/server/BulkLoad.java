@@ -325,7 +325,10 @@ public final class BulkLoad implements AutoCloseable {
             .engine()
             .orElseThrow(
                 () ->
-                    EngineException.of(ErrorCode.BAD_ARGUMENTS, "the definition names no engine"));
+                    EngineException.of(
+                        ErrorCode.BAD_ARGUMENTS,
+                        "the table definition of the load has no ENGINE clause; add the engine of the"
+                            + " replicated table"));
     List<Expression> arguments =
         new ArrayList<>(
             List.of(

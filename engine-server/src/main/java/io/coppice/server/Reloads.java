@@ -161,7 +161,9 @@ final class Reloads implements Reconfiguration.Source, AutoCloseable {
       return from.read();
     } catch (IOException e) {
       throw new EngineException(
-          ErrorCode.CANNOT_OPEN_FILE, "can't read the file: " + IoFailures.describe(e), e);
+          ErrorCode.CANNOT_OPEN_FILE,
+          "can't read the configuration file: " + IoFailures.describe(e),
+          e);
     }
   }
 

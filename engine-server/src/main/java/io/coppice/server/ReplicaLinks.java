@@ -192,7 +192,8 @@ public final class ReplicaLinks implements AutoCloseable {
     if (nodes.size() > 1) {
       throw EngineException.of(
           ErrorCode.INVALID_CONFIG_PARAMETER,
-          "the configuration's %s has secure and plain nodes, expected one kind",
+          "the configuration's %s has nodes with TLS and nodes without; give all of them"
+              + " the same value of secure",
           key);
     }
     ZooKeeperSettings.Tls tls =

@@ -147,7 +147,7 @@ public final class StorageSection {
   private static EngineException unsupported(ServerConfig config, String key, String supported) {
     return EngineException.of(
         ErrorCode.UNKNOWN_ELEMENT_IN_CONFIG,
-        "the configuration's %s is '%s', which is not supported; only %s",
+        "the configuration's %s is '%s', which is not supported; the supported values are: %s",
         key,
         config.text(key).orElse(""),
         supported);

@@ -52,7 +52,7 @@ class ReplicaLinksTest {
     assertThatThrownBy(() -> settings(PLAIN.with("zookeeper/trust_store", store)))
         .hasMessageContaining("zookeeper/secure");
     assertThatThrownBy(() -> settings(PLAIN.with("zookeeper/node/0/secure", 1)))
-        .hasMessageContaining("secure and plain");
+        .hasMessageContaining("nodes with TLS and nodes without");
     assertThatThrownBy(() -> settings(PLAIN.with("zookeeper/secure", "maybe")))
         .hasMessageContaining("true or false");
   }

@@ -133,7 +133,9 @@ public final class LoadCommand implements Callable<Integer> {
       shell.error(
           (left.await(LEAVING_SECONDS, TimeUnit.SECONDS)
                   ? "stopped"
-                  : "stopped, and the replica " + replica + " may be left")
+                  : "stopped, and the loader's temporary replica "
+                      + replica
+                      + " may be left in ZooKeeper")
               + "; repeat the load to add what is missing");
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -306,7 +306,7 @@ public final class BuildCommand implements Callable<Integer> {
       } finally {
         if (!done && !builder.written().isEmpty()) {
           shell.error(
-              "note: written before it failed: "
+              "note: these parts were written before the build failed: "
                   + builder.written().stream()
                       .map(part -> out.resolve(part.name().text()).toString())
                       .collect(Collectors.joining(", ")));

@@ -97,7 +97,8 @@ public final class PictureCommand implements Callable<Integer> {
                     () ->
                         EngineException.of(
                             ErrorCode.BAD_DATA_PART_NAME,
-                            "%s: the directory's name is not a part name",
+                            "%s: the directory's name is not a part name such as 202601_1_5_1; rename it,"
+                                + " or move it away",
                             found.label()));
         parts.add(drawn(name, part.rowCount(), PartSizes.of(part).onDisk()));
       }

@@ -253,7 +253,11 @@ final class TarDisk implements Disk, Closeable {
     Content content = content(path);
     if (content.sizeBytes() > limitBytes) {
       throw new IOException(
-          describe(path) + " has " + content.sizeBytes() + " bytes, at most " + limitBytes);
+          describe(path)
+              + " has "
+              + content.sizeBytes()
+              + " bytes, but may have at most "
+              + limitBytes);
     }
     ByteBuffer bytes = ByteBuffer.allocate((int) content.sizeBytes());
     try (ReadableFile file = open(path)) {

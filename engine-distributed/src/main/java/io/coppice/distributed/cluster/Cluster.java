@@ -52,8 +52,8 @@ public record Cluster(String name, List<Shard> shards) {
    */
   public record Shard(int weight, boolean internalReplication, List<Replica> replicas) {
     public Shard {
-      Check.argument(weight >= 0, "a shard of weight %d", weight);
-      Check.argument(!replicas.isEmpty(), "a shard without replicas");
+      Check.argument(weight >= 0, "the weight of a shard is %s, expected 0 or more", weight);
+      Check.argument(!replicas.isEmpty(), "a shard needs at least one replica");
       replicas = List.copyOf(replicas);
     }
 
@@ -92,8 +92,9 @@ public record Cluster(String name, List<Shard> shards) {
       long priority,
       boolean local) {
     public Replica {
-      Check.argument(!host.isEmpty(), "a replica without a host");
-      Check.argument(0 <= port && port <= 65_535, "port %d", port);
+      Check.argument(!host.isEmpty(), "a replica needs a host name or address");
+      Check.argument(
+          0 <= port && port <= 65_535, "the port of a replica is %s, expected 0 to 65535", port);
     }
 
     /** A server that lets the user {@code default} in without a password. */

@@ -30,14 +30,23 @@ public record DdlConfig(
     Optional<Scheduler> scheduler) {
 
   public DdlConfig {
-    Check.argument(!hostName.isEmpty(), "a host without a name");
-    Check.argument(0 <= port && port <= 65_535, "port %d", port);
+    Check.argument(
+        !hostName.isEmpty(),
+        "the DDL worker's hostName is empty; give this server's name in the cluster");
+    Check.argument(
+        0 <= port && port <= 65_535, "the DDL worker's port is %s, expected 0 to 65535", port);
     path = checked(path);
     replicasPath = checked(replicasPath);
-    Check.argument(poolSize > 0, "a pool of %d threads", poolSize);
-    Check.argument(maxTasks > 0, "a queue of %d entries", maxTasks);
-    Check.argument(taskLifetime.toMillis() > 0, "a lifetime of %s", taskLifetime);
-    Check.argument(cleanupPeriod.toMillis() > 0, "a cleanup period of %s", cleanupPeriod);
+    Check.argument(poolSize > 0, "the DDL worker's poolSize is %s, expected 1 or more", poolSize);
+    Check.argument(maxTasks > 0, "the DDL queue's maxTasks is %s, expected 1 or more", maxTasks);
+    Check.argument(
+        taskLifetime.toMillis() > 0,
+        "the DDL queue's taskLifetime is %s, expected at least 1 ms",
+        taskLifetime);
+    Check.argument(
+        cleanupPeriod.toMillis() > 0,
+        "the DDL queue's cleanupPeriod is %s, expected at least 1 ms",
+        cleanupPeriod);
   }
 
   private static String checked(String path) {

@@ -29,7 +29,9 @@ record DatabaseCatchUp(DatabaseWorker.Parts parts, DatabaseWorker worker) {
             .or(
                 () ->
                     activation.map(
-                        one -> "it has run entry %s of %s".formatted(reached, one.committed())))
+                        one ->
+                            "it has reached only log entry %s of %s"
+                                .formatted(reached, one.committed())))
             .orElse(worker.stopped() ? "it is stopped" : "it is not active in ZooKeeper");
     return Optional.of(
         "the replica of database %s has not caught up with its log: %s"

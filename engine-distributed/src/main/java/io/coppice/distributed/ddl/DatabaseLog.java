@@ -242,7 +242,11 @@ final class DatabaseLog {
       List<String> fields = Stream.of(line.split("\t", -1)).map(Escapes::unescape).toList();
       if (fields.size() != 3) {
         throw EngineException.of(
-            ErrorCode.INCORRECT_DATA, "%s/%s is malformed", context.entry(entry), BEFORE);
+            ErrorCode.INCORRECT_DATA,
+            "the znode %s/%s in the database's log is damaged, or a newer release wrote it;"
+                + " if other replicas run a newer release, upgrade this server",
+            context.entry(entry),
+            BEFORE);
       }
       if (fields.get(1).isEmpty()) {
         tables.remove(fields.get(0));

@@ -58,7 +58,8 @@ public record DatabaseSettings(
       if (name.matches("default_replica_(path|shard_name|name)")) {
         throw EngineException.of(
             ErrorCode.NOT_IMPLEMENTED,
-            "the setting %s is not supported; give the engine its arguments",
+            "the setting %s is not supported; write the values as arguments, as in"
+                + " Replicated('path', 'shard', 'replica')",
             name);
       }
       throw EngineException.of(

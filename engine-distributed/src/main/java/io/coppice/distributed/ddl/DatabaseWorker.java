@@ -213,7 +213,8 @@ final class DatabaseWorker {
     } catch (EngineException e) {
       EngineException error =
           e.code() == ErrorCode.QUERY_WAS_CANCELLED && runsInEndedSession()
-              ? new SessionLostException("the session ended while an entry ran")
+              ? new SessionLostException(
+                  "the ZooKeeper session ended while a statement of the database's log ran")
               : e;
       failed(
           session,
@@ -781,7 +782,11 @@ final class DatabaseWorker {
       throws IOException {
     if (task.isPresent() && !task.get().skip(session, outcome.status())) {
       throw new Refusal(
-          EngineException.of(ErrorCode.UNFINISHED, "another replica has just run entry %s", name));
+          EngineException.of(
+              ErrorCode.UNFINISHED,
+              "another replica has just run entry %s of the database's log, so this replica"
+                  + " cannot skip it",
+              name));
     }
   }
 

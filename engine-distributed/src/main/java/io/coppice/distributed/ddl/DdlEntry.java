@@ -315,7 +315,10 @@ public record DdlEntry(
 
     static EngineException expected(String what) {
       return EngineException.of(
-          ErrorCode.CANNOT_PARSE_INPUT_ASSERTION_FAILED, "malformed DDL entry: expected %s", what);
+          ErrorCode.CANNOT_PARSE_INPUT_ASSERTION_FAILED,
+          "malformed DDL entry: expected %s; the entry in ZooKeeper is damaged, or a"
+              + " newer release wrote it",
+          what);
     }
   }
 }

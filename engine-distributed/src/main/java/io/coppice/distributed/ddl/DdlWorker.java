@@ -213,7 +213,9 @@ final class DdlWorker {
     if (queue.isEmpty()) {
       registered = Optional.empty();
       throw EngineException.of(
-          ErrorCode.KEEPER_EXCEPTION, "%s was deleted", context.config().path());
+          ErrorCode.KEEPER_EXCEPTION,
+          "the queue of ON CLUSTER statements, %s, was deleted from ZooKeeper",
+          context.config().path());
     }
     List<String> names = DdlContext.entries(queue.get().children());
     boolean first = seen.isEmpty();

@@ -155,7 +155,10 @@ final class QueueProgress {
   }
 
   private EngineException deleted() {
-    return EngineException.of(ErrorCode.KEEPER_EXCEPTION, "%s was deleted", path);
+    return EngineException.of(
+        ErrorCode.KEEPER_EXCEPTION,
+        "the znode %s, which records this server's progress, was deleted from ZooKeeper",
+        path);
   }
 
   /** Precedes and follows the run of an entry with a time of creation. */
@@ -165,7 +168,7 @@ final class QueueProgress {
             .isEmpty();
     synchronized (this) {
       if (!hasAccepted(session)) {
-        throw new SessionLostException("the session ended while " + path + " was set");
+        throw new SessionLostException("the ZooKeeper session ended while " + path + " was set");
       }
       // A znode that goes within a session was deleted by hand. The version 0 expects none.
       store(

@@ -38,7 +38,11 @@ record RestoredLog(DatabaseWorker.Parts parts, Coordinator session, QueueProgres
         List<String> before = children;
         children = session.children(path(name));
         if (children.equals(before)) {
-          throw EngineException.of(ErrorCode.KEEPER_EXCEPTION, "can't give up %s", path(name));
+          throw EngineException.of(
+              ErrorCode.KEEPER_EXCEPTION,
+              "can't mark the unfinished log entry %s as given up after ZooKeeper was"
+                  + " restored: ZooKeeper refuses the change",
+              path(name));
         }
       }
       if (children.contains(DatabaseLog.COMMITTED)) {

@@ -139,7 +139,12 @@ final class ShardLock {
             session
                 .read(List.of(Read.children(path).watched(watch)))
                 .get(0)
-                .orElseThrow(() -> new EngineException(ErrorCode.ABORTED, "the entry was removed"))
+                .orElseThrow(
+                    () ->
+                        new EngineException(
+                            ErrorCode.ABORTED,
+                            "the statement was removed from the DDL queue while this host waited for it;"
+                                + " check whether it has taken effect"))
                 .children();
         seenMarks = marked(nodes);
       }
@@ -152,7 +157,11 @@ final class ShardLock {
                 session
                     .get(path + "/" + REFUSED)
                     .orElseThrow(
-                        () -> new EngineException(ErrorCode.ABORTED, "the entry was removed"))
+                        () ->
+                            new EngineException(
+                                ErrorCode.ABORTED,
+                                "the statement was removed from the DDL queue while this host waited for it;"
+                                    + " check whether it has taken effect"))
                     .data()));
       }
       if (nodes.contains(EXCEEDED)) {

@@ -39,7 +39,8 @@ final class Conversion {
     if (block.getFieldVectors().size() != wanted.size()) {
       throw EngineException.of(
           ErrorCode.INCOMPATIBLE_COLUMNS,
-          "the block has %d columns, the shard expects %d",
+          "the rows to send have %s columns, but the shard expects %s; give the"
+              + " Distributed table and the shard's table the same columns",
           block.getFieldVectors().size(),
           wanted.size());
     }

@@ -224,7 +224,7 @@ public final class Delivery {
 
   private void requireNotAborted() {
     if (aborted) {
-      throw new EngineException(ErrorCode.ABORTED, "the send was aborted");
+      throw new EngineException(ErrorCode.ABORTED, "sending rows to the shard was aborted");
     }
   }
 

@@ -336,7 +336,8 @@ public final class Spool {
   public synchronized void requireOpen() {
     if (refusing) {
       throw new EngineException(
-          ErrorCode.UNKNOWN_TABLE, "the table was dropped, detached or closed meanwhile");
+          ErrorCode.UNKNOWN_TABLE,
+          "the Distributed table was dropped, detached or closed meanwhile");
     }
   }
 
@@ -414,7 +415,8 @@ public final class Spool {
             .orElseThrow();
     return EngineException.of(
         ErrorCode.DISTRIBUTED_TOO_MANY_PENDING_BYTES,
-        "%d bytes in %d files wait to be sent; %s. The longest queue is %s%s",
+        "the spool of the Distributed table is full: %s bytes in %s files wait to be"
+            + " sent; %s. The longest queue is %s%s",
         pending.sizeBytes(),
         pending.files(),
         limit,

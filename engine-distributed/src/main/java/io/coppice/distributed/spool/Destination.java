@@ -138,7 +138,9 @@ public record Destination(String name) {
       if (number < 1 || number > all.size()) {
         throw EngineException.of(
             ErrorCode.INVALID_SHARD_ID,
-            "shard %s of cluster %s has no replica %d",
+            "shard %s of cluster %s has no replica %d, for which rows are queued; add the"
+                + " replica to the cluster again, or deliver the files with coppice spool send"
+                + " --to HOST:PORT",
             compact.group(1),
             cluster.get().name(),
             number);

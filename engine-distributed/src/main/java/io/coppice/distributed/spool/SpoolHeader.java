@@ -110,7 +110,9 @@ public record SpoolHeader(
   static SpoolHeader read(Source source, String file, long sizeBytes) throws IOException {
     if (source.atEnd()) {
       throw EngineException.of(
-          ErrorCode.ATTEMPT_TO_READ_AFTER_EOF, "the spool file %s is empty", file);
+          ErrorCode.ATTEMPT_TO_READ_AFTER_EOF,
+          "the spool file %s is empty; insert its rows again from their source",
+          file);
     }
     long first = source.readVarUInt();
     SpoolHeader header;
@@ -121,7 +123,8 @@ public record SpoolHeader(
       if (!found.equals(expected)) {
         throw EngineException.of(
             ErrorCode.CHECKSUM_DOESNT_MATCH,
-            "%s: the header has checksum %s, expected %s; the file is damaged",
+            "%s: the header has checksum %s, expected %s; the spool file is damaged, so"
+                + " insert its rows again from their source",
             file,
             found.numberHex(),
             expected.numberHex());
@@ -146,7 +149,8 @@ public record SpoolHeader(
     if (count < 0 || count > Math.min(sizeBytes, MAX_BYTES)) {
       throw EngineException.of(
           ErrorCode.CANNOT_READ_ALL_DATA,
-          "the spool file %s is damaged: it has %d bytes, but claims a header of %s",
+          "the spool file %s is damaged: it has %d bytes, but claims a header of %s"
+              + " bytes; insert its rows again from their source",
           file,
           sizeBytes,
           Long.toUnsignedString(count));

@@ -145,13 +145,15 @@ public final class PartReceiver {
     if ((names.size() != 1 && !ofProjection) || !names.stream().allMatch(FileNames::staysInside)) {
       throw EngineException.of(
           ErrorCode.INCORRECT_FILE_NAME,
-          "a replica sent a file named '%s', which is not inside a part",
+          "a replica sent a file named '%s', which is not inside a part, so the fetch was"
+              + " refused; check that replica",
           file.name());
     }
     if (received.containsKey(file.name()) || received.size() == MAX_FILES) {
       throw EngineException.of(
           ErrorCode.UNEXPECTED_FILE_IN_DATA_PART,
-          "another replica sent the file %s twice, or sent more than %d files for one part",
+          "another replica sent the file %s twice, or sent more than %d files for one"
+              + " part; run CHECK TABLE on that replica",
           directory.describe(file.name()),
           MAX_FILES);
     }
@@ -159,7 +161,8 @@ public final class PartReceiver {
     if (file.sizeBytes() < 0 || file.sizeBytes() > mostBytes) {
       throw EngineException.of(
           ErrorCode.BAD_SIZE_OF_FILE_IN_DATA_PART,
-          "another replica announced %s with %d bytes, but only %d bytes of the part are left",
+          "another replica announced %s with %d bytes, but only %d bytes of the part are"
+              + " left; run CHECK TABLE on that replica",
           directory.describe(file.name()),
           file.sizeBytes(),
           mostBytes);
@@ -258,7 +261,7 @@ public final class PartReceiver {
     if (found == null) {
       throw EngineException.of(
           ErrorCode.NO_FILE_IN_DATA_PART,
-          "the other replica did not send %s, which the part needs",
+          "the other replica did not send %s, which the part needs; run CHECK TABLE on that replica",
           directory.describe(path));
     }
     return found;
@@ -269,7 +272,8 @@ public final class PartReceiver {
     if (found.sizeBytes() != expected.sizeBytes() || !found.hash().equals(expected.hash())) {
       throw EngineException.of(
           ErrorCode.CHECKSUM_DOESNT_MATCH,
-          "the fetched file %s has %d bytes and the hash %s, but %s says %d and %s",
+          "the fetched file %s has %d bytes and the hash %s, but %s says %d and %s; if"
+              + " this repeats, run CHECK TABLE on the sending replica, and check the network",
           directory.describe(path),
           found.sizeBytes(),
           found.hash(),

@@ -145,7 +145,10 @@ public final class PartSender implements PartStream {
   private EngineException damaged(String how) {
     source.damaged(part);
     return EngineException.of(
-        ErrorCode.CORRUPTED_DATA, "part %s is damaged on the replica that sends it: %s", part, how);
+        ErrorCode.CORRUPTED_DATA,
+        "part %s is damaged on the replica that sends it: %s; run CHECK TABLE on that replica",
+        part,
+        how);
   }
 
   @Override

@@ -74,7 +74,7 @@ final class MergeClaims {
     replica.hit(Probe.SHARED_MERGE_AWAITED);
     throw replica.error(
         ErrorCode.NO_REPLICA_HAS_PART,
-        "part %s is being produced by replica %s",
+        "part %s is being produced by replica %s; this replica waits for the result",
         result,
         holder.orElse("that has just finished"));
   }

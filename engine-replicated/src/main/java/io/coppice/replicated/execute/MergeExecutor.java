@@ -100,7 +100,9 @@ final class MergeExecutor {
       }
     } else if (!fetch(entry)) {
       throw replica.error(
-          ErrorCode.NO_REPLICA_HAS_PART, "the sources of part %s are being dropped", result);
+          ErrorCode.NO_REPLICA_HAS_PART,
+          "part %s is not merged or mutated, because its source parts are being dropped",
+          result);
     }
   }
 
@@ -172,8 +174,9 @@ final class MergeExecutor {
           result,
           replica.shared().isPresent()
               ? "is being dropped"
-              : "has other bytes on a replica that is not active; start it, or if it is gone for"
-                  + " good, run SYSTEM DROP REPLICA");
+              : "was produced with other checksums by a replica that is not active, and must be"
+                  + " fetched from there; start that replica, or if it is gone for good, run SYSTEM"
+                  + " DROP REPLICA");
     }
     return false;
   }

@@ -241,7 +241,9 @@ public final class SchemaFollower {
               part.name(),
               List.of(new Alter.ClearElement(element, name, true, Optional.empty())))) {
         throw replica.error(
-            ErrorCode.PART_IS_TEMPORARILY_LOCKED, "part %s is being read", part.name());
+            ErrorCode.PART_IS_TEMPORARILY_LOCKED,
+            "part %s is being read, so it cannot be cleared yet; this is retried",
+            part.name());
       }
     }
   }

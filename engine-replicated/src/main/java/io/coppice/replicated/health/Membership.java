@@ -313,7 +313,10 @@ public final class Membership {
 
   private static void requireValid(String name) {
     if (name.isEmpty() || name.contains("/")) {
-      throw EngineException.of(ErrorCode.BAD_ARGUMENTS, "'%s' is not a valid replica name", name);
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS,
+          "'%s' is not a valid replica name; it must not be empty or contain a slash",
+          name);
     }
   }
 

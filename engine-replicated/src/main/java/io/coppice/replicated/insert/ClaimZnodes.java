@@ -216,7 +216,7 @@ public final class ClaimZnodes {
         return;
       }
       if (attempt == Znodes.MOST_ATTEMPTS) {
-        throw Znodes.overtaken("claim a token of " + tenures.replica());
+        throw Znodes.overtaken("reserve a deduplication token of " + tenures.replica());
       }
       try {
         tenures.during(tenure -> attempt(tenure, left));

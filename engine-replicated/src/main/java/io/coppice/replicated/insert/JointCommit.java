@@ -220,7 +220,8 @@ public final class JointCommit {
     }
     PendingTransactions.Commit own = announced.get();
     if (!own.isShown() && !tables.get(0).await(own::isShown)) {
-      throw first.error(ErrorCode.TIMEOUT_EXCEEDED, "this server does not show its rows yet");
+      throw first.error(
+          ErrorCode.TIMEOUT_EXCEEDED, "the transaction's rows are not yet visible on this server");
     }
   }
 

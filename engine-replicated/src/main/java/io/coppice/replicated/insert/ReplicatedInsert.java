@@ -32,7 +32,10 @@ public record ReplicatedInsert(
           0, Duration.ofMinutes(10), true, DedupIds.Version.AUTO, Duration.ofSeconds(30));
 
   public ReplicatedInsert {
-    Check.argument(quorum >= MAJORITY, "a quorum of %d replicas", quorum);
+    Check.argument(
+        quorum >= MAJORITY,
+        "the quorum of an insert is %s, expected a number of replicas or MAJORITY",
+        quorum);
   }
 
   /** So many replicas must have the rows within a time. */

@@ -93,7 +93,7 @@ public record LogEntry(
 
   /** Never fails: what cannot be understood has an {@link Action.Unknown} that says why. */
   public static LogEntry parse(String text) {
-    ZnodeText in = new ZnodeText(text, "log entry");
+    ZnodeText in = new ZnodeText(text, "replication log entry");
     long seconds = 0;
     String source = "";
     try {

@@ -309,7 +309,9 @@ public final class MergePlanner {
       return false;
     }
     if (room(ReplicaSettings.QUEUED_MERGES, Action.MergeParts.class) <= 0) {
-      reason = "the queue has max_replicated_merges_in_queue of them";
+      reason =
+          "the replication queue already has as many merges as"
+              + " max_replicated_merges_in_queue allows";
       return false;
     }
     return true;

@@ -84,7 +84,7 @@ record MoveOffer(
   }
 
   static MoveOffer parse(String text) {
-    ZnodeText in = new ZnodeText(text, "the offer of a partition").expect(HEAD);
+    ZnodeText in = new ZnodeText(text, "the request in ZooKeeper to move a partition").expect(HEAD);
     TableName table = TableName.of(field(in), field(in));
     TablePaths source = new TablePaths(field(in));
     String replica = field(in);
@@ -137,7 +137,8 @@ record MoveOffer(
     }
 
     static Reply parse(String text) {
-      ZnodeText in = new ZnodeText(text, "the reply to an offer").expect(HEAD);
+      ZnodeText in =
+          new ZnodeText(text, "the reply in ZooKeeper to a partition's move").expect(HEAD);
       return new Reply(State.valueOf(field(in)), field(in), in.version(), in.count(), field(in));
     }
   }

@@ -444,7 +444,8 @@ public final class Partitions {
     if (!replica.ensemble().equals(to.replica.ensemble()) || paths.equals(to.paths)) {
       throw replica.error(
           ErrorCode.NOT_IMPLEMENTED,
-          "can't move a partition to %s: expected another table of the same ZooKeeper",
+          "can't move a partition to %s: the target must be another table, and must use"
+              + " the same ZooKeeper; copy the rows with INSERT SELECT instead",
           to.replica);
     }
     Optional<List<Waiting.Logged>> entries =

@@ -143,7 +143,7 @@ record ReplicaMergePredicate(
       return Optional.of("part " + part.name() + " must be mutated before it is merged");
     }
     return unmerged.contains(part.name())
-        ? Optional.of("part " + part.name() + " is the last of a quorum")
+        ? Optional.of("part " + part.name() + " is the latest part that was inserted with a quorum")
         : against(part.name());
   }
 
@@ -168,7 +168,7 @@ record ReplicaMergePredicate(
     }
     return mutations.pending(left).keySet().equals(mutations.pending(right).keySet())
         ? Optional.empty()
-        : Optional.of("parts " + left + " and " + right + " have different mutations before them");
+        : Optional.of("parts " + left + " and " + right + " have different pending mutations");
   }
 
   /**

@@ -180,7 +180,8 @@ public final class ShardIntake {
         () -> {
           tenure.requireGoing();
           if (withdrawn.get()) {
-            throw replica.error(ErrorCode.ABORTED, "the source shard has cancelled the move");
+            throw replica.error(
+                ErrorCode.ABORTED, "the source shard has cancelled the move of the partition");
           }
         };
     TablePaths.OfReplica endpoint = new TablePaths.OfReplica(offer.endpoint());

@@ -393,7 +393,7 @@ public final class ProducerZnodes {
       }
       step.refused();
     }
-    throw Znodes.overtaken("change a producer's mark in " + replica);
+    throw Znodes.overtaken("change a producer's position in " + replica);
   }
 
   /**

@@ -390,27 +390,28 @@ public final class ReplicationQueue {
   @GuardedBy("this")
   private Optional<String> against(QueueEntry entry, Set<Activity> stopped) {
     if (entry.action() instanceof Action.Unknown unknown) {
-      return Optional.of("parked, a newer version may know what to do: " + unknown.why());
+      return Optional.of(
+          "this release cannot run the entry, but a newer one may: " + unknown.why());
     }
     if (stopped.contains(Activity.REPLICATION_QUEUES)) {
-      return Optional.of("the queue is stopped; SYSTEM START REPLICATION QUEUES");
+      return Optional.of("the queue is stopped; run SYSTEM START REPLICATION QUEUES");
     }
     if (entry.gets() && stopped.contains(Activity.FETCHES)) {
-      return Optional.of("fetches are stopped; SYSTEM START FETCHES");
+      return Optional.of("fetches are stopped; run SYSTEM START FETCHES");
     }
     if (!entry.sources().isEmpty() && stopped.contains(Activity.MERGES)) {
-      return Optional.of("merges and mutations are stopped; SYSTEM START MERGES");
+      return Optional.of("merges and mutations are stopped; run SYSTEM START MERGES");
     }
     if (entry.notBeforeNanos - time.monotonicNanos() > 0) {
-      return Optional.of("backs off after its last try");
+      return Optional.of("its last try failed, and it waits before the next one");
     }
     List<PartName> touched = entry.touches();
     if (meet(claims, touched)) {
-      return Optional.of("a statement is working on these blocks");
+      return Optional.of("a statement is working on the same parts");
     }
     for (QueueEntry other : running) {
       if (meet(other.claimed, touched)) {
-        return Optional.of("an entry for the same blocks is running: " + other.node());
+        return Optional.of("an entry for the same parts is running: " + other.node());
       }
     }
     Optional<QueueEntry> earlier = successor(entry);

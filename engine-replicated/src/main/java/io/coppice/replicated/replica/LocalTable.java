@@ -273,7 +273,8 @@ public interface LocalTable {
   @Deprecated
   default void attachAnew(Runnable between) throws IOException {
     throw EngineException.of(
-        ErrorCode.NOT_IMPLEMENTED, "attachAnew is replaced by ReplicatedTable.restore");
+        ErrorCode.NOT_IMPLEMENTED,
+        "attachAnew is no longer supported; call ReplicatedTable.restore instead");
   }
 
   /**

@@ -59,7 +59,10 @@ public record RestoreReservation(String table, String replica, int nodeVersion) 
   }
 
   private static RestoreReservation parse(String table, Znode node) {
-    String replica = new ZnodeText(node.text(), "reservation of a restore").expect(HEADER).line();
+    String replica =
+        new ZnodeText(node.text(), "the reservation for SYSTEM RESTORE REPLICA in ZooKeeper")
+            .expect(HEADER)
+            .line();
     return new RestoreReservation(table, replica, node.version());
   }
 

@@ -100,7 +100,11 @@ public final class SharedParts {
   public Writer writer() {
     return uploads
         .writer()
-        .orElseThrow(() -> new EngineException(ErrorCode.ABORTED, "the table is closed"));
+        .orElseThrow(
+            () ->
+                new EngineException(
+                    ErrorCode.ABORTED,
+                    "the shared table is closed or has not started yet; see system.replicas"));
   }
 
   /** Creates the znodes of a new table, and opens a writer unless this process has an open one. */
@@ -175,7 +179,7 @@ public final class SharedParts {
         return writers.version() + 1;
       }
     }
-    throw Znodes.overtaken("open a writer of " + tenure.replica());
+    throw Znodes.overtaken("register this server as a writer of " + tenure.replica());
   }
 
   /** A directory of the table that has a part, or is to get one. */
@@ -327,7 +331,8 @@ public final class SharedParts {
               .replica()
               .error(
                   ErrorCode.ABORTED,
-                  "the shared table was closed or lost its ZooKeeper session while the part was written");
+                  "the shared table was closed or lost its ZooKeeper session while the part was"
+                      + " written; try again when system.replicas shows it as writable");
         }
       }
     }
@@ -349,7 +354,7 @@ public final class SharedParts {
           .replica()
           .error(
               ErrorCode.CORRUPTED_DATA,
-              "the local files of part %s differ from its %s",
+              "the local files of part %s differ from its %s; run CHECK TABLE",
               part,
               manifest.isPresent() ? "manifest" : "checksums, and its manifest is lost");
     }

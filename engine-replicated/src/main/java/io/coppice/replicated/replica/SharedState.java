@@ -107,7 +107,10 @@ public record SharedState(
   /** The error for a path without a shared table. */
   public static EngineException unknown(TablePaths paths) {
     return EngineException.of(
-        ErrorCode.UNKNOWN_TABLE, "ZooKeeper has no table with shared_storage at %s", paths.root());
+        ErrorCode.UNKNOWN_TABLE,
+        "ZooKeeper has no table with shared_storage at %s; check the path against"
+            + " zookeeper_path in system.replicas",
+        paths.root());
   }
 
   /** A number that grows with each change of the parts or the schema. */
@@ -164,7 +167,11 @@ public record SharedState(
     int end = bytes.length - Integer.BYTES;
     if (Manifest.checksum(bytes, end)
         != new ByteReader(bytes, end, Integer.BYTES, name, end).u32()) {
-      throw EngineException.of(ErrorCode.CHECKSUM_DOESNT_MATCH, "%s is damaged", name);
+      throw EngineException.of(
+          ErrorCode.CHECKSUM_DOESNT_MATCH,
+          "%s is damaged: this copy of a shared table's part list does not match its"
+              + " checksum; if ZooKeeper still has the table, read it with sharedTable",
+          name);
     }
     return new SharedState(
         ObjectKeys.parse(in.string(MAX_BYTES)),

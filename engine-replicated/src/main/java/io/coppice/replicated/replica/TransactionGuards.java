@@ -126,7 +126,11 @@ public final class TransactionGuards {
     if (!pathsOf(tenure.require(Read.children(root)).children()).containsAll(paths)) {
       throw tenure
           .replica()
-          .error(ErrorCode.KEEPER_EXCEPTION, "can't create the znodes below %s", root);
+          .error(
+              ErrorCode.KEEPER_EXCEPTION,
+              "can't create the znodes below %s that a transaction needs; check in"
+                  + " system.replicas that the table is writable, and try again",
+              root);
     }
     linked.removeIf(one -> one.tenure.ended());
     linked.addAll(partners);
@@ -215,7 +219,7 @@ public final class TransactionGuards {
   private Replicas read() {
     Replica replica = tenure.replica();
     if (replica.transactions().isEmpty()) {
-      throw refusal("it is a loader");
+      throw refusal("it was opened only for a bulk load");
     }
     if (replica.settings().format() < LogEntry.WITH_ENTRY_ID) {
       throw refusal("its replicated_format_version is below " + LogEntry.WITH_ENTRY_ID);

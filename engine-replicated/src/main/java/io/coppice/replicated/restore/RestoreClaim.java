@@ -40,7 +40,7 @@ record RestoreClaim(String replica, int schemaVersion, boolean finished, int nod
   }
 
   private static RestoreClaim parse(Znode node) {
-    ZnodeText in = new ZnodeText(node.text(), "claim of a restore");
+    ZnodeText in = new ZnodeText(node.text(), "the record of SYSTEM RESTORE REPLICA in ZooKeeper");
     return new RestoreClaim(
         in.expect("format version: 1\nreplica: ").line(),
         in.expect("schema version: ").count(),

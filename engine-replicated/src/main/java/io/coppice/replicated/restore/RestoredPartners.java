@@ -153,7 +153,8 @@ final class RestoredPartners {
     Member member = open.get(other.root());
     if (member == null) {
       objections.add(
-          "it lacks %s, which transactions connect with this table. Attach that, or restore a replica that has both first"
+          ("it lacks the table at %s, which transactions have written together with this"
+                  + " one. Attach that table, or first restore a replica that has both")
               .formatted(other.root()));
       return;
     }

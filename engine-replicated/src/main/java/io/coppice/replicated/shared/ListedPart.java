@@ -32,7 +32,12 @@ public record ListedPart(State state, long manifest, long family, PartName part)
           PartName.parse(fields[3]));
     } catch (IllegalArgumentException | IndexOutOfBoundsException | EngineException e) {
       throw new EngineException(
-          ErrorCode.INCORRECT_DATA, "'" + node + "' is not a part of a shared table", e);
+          ErrorCode.INCORRECT_DATA,
+          "'"
+              + node
+              + "' in the part list of a shared table is malformed: the list is damaged, or a"
+              + " newer release wrote it",
+          e);
     }
   }
 

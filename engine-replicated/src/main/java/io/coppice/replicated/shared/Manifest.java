@@ -160,7 +160,12 @@ public record Manifest(NavigableMap<String, ObjectFile> files) {
       }
     }
     if (checksum(bytes, bytes.length - in.remaining()) != in.u32()) {
-      throw EngineException.of(ErrorCode.CHECKSUM_DOESNT_MATCH, "%s is damaged", in.name());
+      throw EngineException.of(
+          ErrorCode.CHECKSUM_DOESNT_MATCH,
+          "%s is damaged: this list of a part's files does not match its checksum; run"
+              + " CHECK TABLE, and see"
+              + " docs/operations/troubleshooting.md#an-object-is-missing-from-a-bucket",
+          in.name());
     }
     in.expectEnd();
     return new Noted(
@@ -182,7 +187,8 @@ public record Manifest(NavigableMap<String, ObjectFile> files) {
     if (out.size() > LIMIT_BYTES - Integer.BYTES) {
       throw EngineException.of(
           ErrorCode.LIMIT_EXCEEDED,
-          "the manifest of a part with %d files is larger than %d bytes",
+          "the manifest of a part with %d files is larger than %d bytes, which is the"
+              + " limit for a shared table; use fewer columns, indexes or projections",
           files.size(),
           LIMIT_BYTES);
     }

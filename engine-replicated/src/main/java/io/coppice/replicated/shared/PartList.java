@@ -39,7 +39,10 @@ public final class PartList {
             .orElseThrow(
                 () ->
                     EngineException.of(
-                        ErrorCode.UNKNOWN_TABLE, "there is no shared table at %s", paths.table()))
+                        ErrorCode.UNKNOWN_TABLE,
+                        "there is no shared table at %s in ZooKeeper; check the path against"
+                            + " zookeeper_path in system.replicas",
+                        paths.table()))
             .children());
   }
 

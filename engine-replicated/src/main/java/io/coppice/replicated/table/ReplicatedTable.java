@@ -370,7 +370,7 @@ public final class ReplicatedTable {
       }
       throw replica.error(
           ErrorCode.TIMEOUT_EXCEEDED,
-          "%d entries are left after %d s: %s",
+          "the replication queue has not drained: %s entries are left after %s s: %s",
           left.size(),
           limit.toSeconds(),
           left.stream()

@@ -25,7 +25,7 @@ public record QuorumEntry(PartName part, int required, SortedSet<String> replica
 
   /** Reads the text; an EngineException says what is wrong with it. */
   public static QuorumEntry parse(String text) {
-    ZnodeText in = new ZnodeText(text, "quorum status");
+    ZnodeText in = new ZnodeText(text, "quorum status in ZooKeeper");
     PartName part = in.expect("version: 1\npart_name: ").part();
     int required = in.expect("required_number_of_replicas: ").count();
     int actual = in.expect("actual_number_of_replicas: ").count();

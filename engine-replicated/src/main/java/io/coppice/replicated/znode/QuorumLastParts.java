@@ -22,7 +22,7 @@ public record QuorumLastParts(SortedMap<String, PartName> parts) {
 
   /** Reads the text; an EngineException says what is wrong with it. */
   public static QuorumLastParts parse(String text) {
-    ZnodeText in = new ZnodeText(text, "last parts of quorums");
+    ZnodeText in = new ZnodeText(text, "the table's znode quorum/last_part");
     SortedMap<String, PartName> parts = new TreeMap<>();
     if (in.skip("version: ")) {
       for (int left = in.expect("2\nparts count: ").count(); left > 0; left--) {

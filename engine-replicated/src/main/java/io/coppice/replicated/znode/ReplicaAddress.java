@@ -11,7 +11,7 @@ public record ReplicaAddress(
     String host, int port, int tcpPort, String database, String table, String scheme) {
   /** Reads the text; an EngineException says what is wrong with it. */
   public static ReplicaAddress parse(String text) {
-    ZnodeText in = new ZnodeText(text, "address of a replica");
+    ZnodeText in = new ZnodeText(text, "address of a replica in ZooKeeper");
     return new ReplicaAddress(
         ZnodeText.unescape(in.expect("host: ").line()),
         in.expect("port: ").count(),

@@ -151,7 +151,8 @@ public final class ZnodeText {
   private EngineException unexpected(String expected, String found) {
     return EngineException.of(
         ErrorCode.CANNOT_PARSE_INPUT_ASSERTION_FAILED,
-        "%s, near character %d: expected %s, found '%s'",
+        "%s, near character %s: expected %s, found '%s'; the stored text is damaged, or"
+            + " a newer release wrote it",
         what,
         at,
         expected,

@@ -32,7 +32,8 @@ public record ExchangeSettings(
   public ExchangeSettings {
     Check.argument(
         sendBytesPerSecond >= 0 && fetchBytesPerSecond >= 0,
-        "%d and %d bytes a second",
+        "the bandwidth limits for sending and fetching parts are %s and %s bytes a"
+            + " second, expected 0 or more",
         sendBytesPerSecond,
         fetchBytesPerSecond);
     otherCredentials = List.copyOf(otherCredentials);

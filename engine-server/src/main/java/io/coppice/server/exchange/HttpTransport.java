@@ -300,7 +300,7 @@ public final class HttpTransport implements PartTransport, AutoCloseable {
               .filter(known -> text.startsWith("Code: " + known.number()))
               .findFirst()
               .orElse(ErrorCode.NETWORK_ERROR);
-      return EngineException.of(code, "status %d: %s", status, text);
+      return EngineException.of(code, "the replica answered with HTTP status %s: %s", status, text);
     }
 
     EngineException failed(Exception why) {

@@ -102,7 +102,10 @@ final class PartRequests extends Handler.Abstract {
                         endpoint.replaceFirst("^" + ENDPOINT + "[^/]+:/", ENDPOINT + "/")));
     if (served == null) {
       throw EngineException.of(
-          ErrorCode.NO_SUCH_INTERSERVER_IO_ENDPOINT, "there is no endpoint '%s' here", endpoint);
+          ErrorCode.NO_SUCH_INTERSERVER_IO_ENDPOINT,
+          "there is no endpoint '%s' here: this server does not serve that replica, whose"
+              + " table may be detached, dropped or still starting",
+          endpoint);
     }
     int version = Math.min(PartWire.VERSION, Integer.parseInt(wanted));
     try (PartSender part =
@@ -115,7 +118,10 @@ final class PartRequests extends Handler.Abstract {
           bytes -> {
             throttle.pass(bytes, () -> !served.ended().get());
             if (served.ended().get()) {
-              throw EngineException.of(ErrorCode.ABORTED, "%s has stopped", endpoint);
+              throw EngineException.of(
+                  ErrorCode.ABORTED,
+                  "the replica with the endpoint %s stopped while it sent the part",
+                  endpoint);
             }
           };
       long sizeBytes = part.totalBytes().orElseThrow();

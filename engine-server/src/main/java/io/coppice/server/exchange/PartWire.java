@@ -187,7 +187,8 @@ final class PartWire {
       if (value < 0 || value > most) {
         throw EngineException.of(
             ErrorCode.INCORRECT_DATA,
-            "a replica announces %s %s, expected at most %d",
+            "the replica that sends a part announces %s %s, expected at most %s; check that"
+                + " its address is an interserver port, and run CHECK TABLE there",
             Long.toUnsignedString(value),
             what,
             most);

@@ -83,11 +83,12 @@ final class Form {
               name);
         }
       }
-      Check.argument(fieldsFit, "its fields are larger");
+      Check.argument(fieldsFit, "its fields exceed that limit");
     } catch (CompletionException | IllegalStateException | IllegalArgumentException e) {
       throw new EngineException(
           ErrorCode.BAD_ARGUMENTS,
-          "expected a form with fields of at most %s bytes together, and %s bytes with its files: %s"
+          ("the request's multipart form is malformed or too large (at most %s bytes of"
+                  + " fields, and %s bytes with its files): %s")
               .formatted(MAX_FIELD_BYTES, MAX_BYTES, e.getMessage()),
           e);
     }

@@ -128,7 +128,7 @@ final class HeldBody extends OutputStream {
     } catch (IOException e) {
       broken = true;
       // Jetty throws the same object again when a writer closes, and it cannot suppress itself.
-      throw new IOException("sending the answer: " + e, e);
+      throw new IOException("can't send the answer to the client: " + e, e);
     }
   }
 

@@ -131,7 +131,7 @@ final class RowStream {
 
   private void requireSent() throws IOException {
     if (unsent != null) {
-      throw new IOException("sending the answer: " + unsent, unsent);
+      throw new IOException("can't send the answer to the client: " + unsent, unsent);
     }
   }
 

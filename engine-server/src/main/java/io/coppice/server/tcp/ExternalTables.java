@@ -28,7 +28,8 @@ final class ExternalTables implements AutoCloseable {
     for (int count = 0; count < MAX_BLOCKS; count++) {
       ClientPacket packet = ClientPacket.of(connection.reader().varUInt());
       if (packet != ClientPacket.DATA && packet != ClientPacket.SCALAR) {
-        throw NativeQuery.unexpected(packet, "where the tables of its query were expected");
+        throw NativeQuery.unexpected(
+            packet, "where the external tables of its query were expected");
       }
       String name = connection.reader().name();
       VectorSchemaRoot block = blocks.read();
@@ -42,7 +43,10 @@ final class ExternalTables implements AutoCloseable {
       tables.computeIfAbsent(table, key -> new ArrayList<>()).add(block);
     }
     throw EngineException.of(
-        ErrorCode.TOO_MANY_ROWS_OR_BYTES, "external tables have more than %d blocks", MAX_BLOCKS);
+        ErrorCode.TOO_MANY_ROWS_OR_BYTES,
+        "the external tables of the query have more than %s blocks; send larger blocks,"
+            + " or insert the rows into a table",
+        MAX_BLOCKS);
   }
 
   void addTo(Session session) {

@@ -128,7 +128,11 @@ final class NativeQuery implements AutoCloseable {
 
   static EngineException unexpected(ClientPacket packet, String when) {
     return EngineException.of(
-        ErrorCode.UNEXPECTED_PACKET_FROM_CLIENT, "the client sent the packet %s %s", packet, when);
+        ErrorCode.UNEXPECTED_PACKET_FROM_CLIENT,
+        "the client sent the packet %s %s, which the native protocol does not allow;"
+            + " reconnect, and do not share one connection between threads",
+        packet,
+        when);
   }
 
   /** The timeouts that a session's settings ask for. */

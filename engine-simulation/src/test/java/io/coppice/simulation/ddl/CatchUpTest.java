@@ -182,10 +182,11 @@ class CatchUpTest {
 
       slowEntry(db.cluster, Duration.ofMinutes(5));
       db.b.ensemble().setReachable(true);
-      assertReadOnly(() -> insertInto(db.cluster, "r.t"), "it has run entry");
+      assertReadOnly(() -> insertInto(db.cluster, "r.t"), "it has reached only log entry");
       assertThat(db.sql(db.b, FINDINGS))
           .anyMatch(row -> row.matches("(missed_statements|stuck_databases)\terror"));
-      assertReadOnly(() -> db.sql(db.b, "ALTER TABLE t DROP PARTITION ALL"), "it has run entry");
+      assertReadOnly(
+          () -> db.sql(db.b, "ALTER TABLE t DROP PARTITION ALL"), "it has reached only log entry");
       db.sql(db.b, "TRUNCATE TABLE default.other", "INSERT INTO default.other VALUES (7)");
 
       db.world.run(Duration.ofMinutes(5));
