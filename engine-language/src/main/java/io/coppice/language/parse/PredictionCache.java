@@ -6,9 +6,13 @@ import io.coppice.base.error.ErrorCode;
 import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import org.antlr.v4.runtime.NoViableAltException;
+import org.antlr.v4.runtime.ParserRuleContext;
+import org.antlr.v4.runtime.TokenStream;
 import org.antlr.v4.runtime.atn.ATN;
 import org.antlr.v4.runtime.atn.ParserATNSimulator;
 import org.antlr.v4.runtime.atn.PredictionContextCache;
+import org.antlr.v4.runtime.atn.PredictionMode;
 import org.antlr.v4.runtime.dfa.DFA;
 import org.antlr.v4.runtime.dfa.DFAState;
 
@@ -53,6 +57,31 @@ final class PredictionCache {
   ParserATNSimulator interpreter(ClickHouseParser owner) {
     return new ParserATNSimulator(owner, GRAMMAR, decisions, contexts) {
       private long addedBytes;
+
+      /**
+       * ANTLR tests a predicate only after it has chosen an alternative. If that one fails, it
+       * blames the first token, although another alternative may read further. With the full
+       * context, it tests the predicates first.
+       */
+      @Override
+      public int adaptivePredict(TokenStream tokens, int decision, ParserRuleContext outer) {
+        int first = tokens.index();
+        try {
+          return super.adaptivePredict(tokens, decision, outer);
+        } catch (NoViableAltException e) {
+          if (getPredictionMode() == PredictionMode.SLL
+              || e.getOffendingToken() != e.getStartToken()) {
+            throw e;
+          }
+          DFA dfa = decisionToDFA[decision];
+          try {
+            return execATNWithFullContext(
+                dfa, null, computeStartState(dfa.atnStartState, outer, true), tokens, first, outer);
+          } finally {
+            tokens.seek(first);
+          }
+        }
+      }
 
       @Override
       protected DFAState addDFAState(DFA dfa, DFAState state) {
