@@ -24,8 +24,14 @@ public record BackupConfig(
           Destinations.NONE, "/clickhouse/backups", true, true, Duration.ofMinutes(10));
 
   public BackupConfig {
-    Check.argument(zookeeperPath.matches("(/[^/]+)+"), "ZooKeeper path '%s'", zookeeperPath);
-    Check.argument(collectTimeout.toMillis() > 0, "a timeout of %s", collectTimeout);
+    Check.argument(
+        zookeeperPath.matches("(/[^/]+)+"),
+        "the ZooKeeper path for backups is '%s', expected a path such as /a/b",
+        zookeeperPath);
+    Check.argument(
+        collectTimeout.toMillis() > 0,
+        "the timeout for collecting a backup's metadata is %s, expected 1 ms or more",
+        collectTimeout);
   }
 
   /** With other destinations. */

@@ -51,8 +51,7 @@ public final class CoppiceSchemaFactory implements SchemaFactory {
     if (!given.contains(known.get(0)) || !known.containsAll(given)) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "schema %s has the operands %s; expected either some of %s or some of %s, always"
-              + " including the first of that list",
+          "schema %s has the operands %s; for a directory they must be among %s, for a backup among %s, and the first of each list is required",
           name,
           given,
           OF_DIRECTORY,

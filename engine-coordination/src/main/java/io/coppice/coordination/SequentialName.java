@@ -22,7 +22,7 @@ public final class SequentialName {
       if (i < 0 || nameOrPath.charAt(i) < '0' || nameOrPath.charAt(i) > '9') {
         throw EngineException.of(
             ErrorCode.UNEXPECTED_ZOOKEEPER_ERROR,
-            "expected a sequential node, whose name ends with ten digits, found '%s'",
+            "expected a sequential node in ZooKeeper, whose name ends with ten digits, found '%s'",
             nameOrPath);
       }
       number = 10 * number + (nameOrPath.charAt(i) - '0');
@@ -32,7 +32,7 @@ public final class SequentialName {
 
   /** A number, 0 or more, as it stands in a name. */
   public static String text(long number) {
-    Check.argument(number >= 0, "sequence number %d", number);
+    Check.argument(number >= 0, "the sequence number %s is negative", number);
     String digits = Long.toString(number);
     return "0".repeat(Math.max(0, DIGITS - digits.length())) + digits;
   }

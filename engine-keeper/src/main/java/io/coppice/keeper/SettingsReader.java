@@ -61,7 +61,7 @@ final class SettingsReader {
     boolean digest = flag("digest_enabled", true);
     boolean recomputed = flag("digest_enabled_on_commit", false);
     if (recomputed && !digest) {
-      throw wrong("digest_enabled", "true, because digest_enabled_on_commit is");
+      throw wrong("digest_enabled", "true, because digest_enabled_on_commit is true");
     }
     return new ReplicaConfig(
         id,

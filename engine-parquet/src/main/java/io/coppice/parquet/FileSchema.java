@@ -120,7 +120,7 @@ final class FileSchema {
       throw Damage.unsupported("the group %s without columns", name);
     }
     if (children < 0) {
-      throw Damage.broken("group %s has %d elements", name, children);
+      throw Damage.broken("group %s claims %s children", name, children);
     }
     if (children == 1 && (list(element) || map(element)) && next < elements.size()) {
       SchemaElement below = elements.get(next);
@@ -184,7 +184,8 @@ final class FileSchema {
     SchemaElement entries = take();
     if (group(entries) && entries.getNum_children() != 2) {
       throw Damage.broken(
-          "map %s has entries of %d elements", element.getName(), entries.getNum_children());
+          "map %s has entries of %s elements, expected a key and a value",
+          element.getName(), entries.getNum_children());
     }
     path.add(entries.getName());
     Node key = node(definition + 1, repetition + 1, depth + 1);

@@ -71,7 +71,8 @@ final class FlatColumn implements ColumnDecoder {
     if (dictionaryPage != null) {
       Encoding encoding = dictionaryPage.header().getDictionary_page_header().getEncoding();
       if (encoding != Encoding.PLAIN && encoding != Encoding.PLAIN_DICTIONARY) {
-        throw Damage.broken("column %s has a dictionary in %s", node.name(), encoding);
+        throw Damage.broken(
+            "column %s has a dictionary in the invalid encoding %s", node.name(), encoding);
       }
     }
   }
@@ -137,7 +138,9 @@ final class FlatColumn implements ColumnDecoder {
       }
       levels = HybridDecoder.ofBits(page.bytes(), page.from(), (int) packedEnd);
     } else {
-      throw Damage.broken("column %s has bad levels in %s", element.getName(), encoding);
+      throw Damage.broken(
+          "column %s has invalid definition levels in the encoding %s",
+          element.getName(), encoding);
     }
     return levels.end();
   }
@@ -162,7 +165,7 @@ final class FlatColumn implements ColumnDecoder {
       codes = new HybridDecoder(bytes, from + 1, page.to(), bytes[from]);
     } else {
       throw Damage.broken(
-          "column %s has a page in %s, which its chunk does not provide for",
+          "column %s has a page in the encoding %s, which does not fit its type or lacks a dictionary",
           element.getName(), encoding);
     }
   }

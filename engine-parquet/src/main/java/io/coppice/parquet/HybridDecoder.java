@@ -35,7 +35,12 @@ final class HybridDecoder {
    */
   HybridDecoder(byte[] bytes, int from, int end, int width) {
     if (width < 0 || width > Integer.SIZE || from > end) {
-      throw new IllegalArgumentException((end - from) + " bytes of values of " + width + " bits");
+      throw new IllegalArgumentException(
+          "a page has an invalid run of "
+              + (end - from)
+              + " bytes with values of "
+              + width
+              + " bits");
     }
     this.bytes = bytes;
     this.next = from;
@@ -55,7 +60,8 @@ final class HybridDecoder {
   static HybridDecoder ofPrefixedBits(byte[] bytes, int from, int end) {
     int length = (int) word(bytes, from);
     if (length < 0 || length > end - from - Integer.BYTES) {
-      throw new IllegalArgumentException("runs of " + length + " bytes in " + (end - from));
+      throw new IllegalArgumentException(
+          "a page claims " + length + " bytes of runs, but has only " + (end - from));
     }
     return new HybridDecoder(bytes, from + Integer.BYTES, from + Integer.BYTES + length, 1);
   }

@@ -89,7 +89,8 @@ final class LeafColumn {
         return counts;
       }
       if (repetition > lists.size() || repetition > 0 && counts[0] == 0) {
-        throw Damage.broken("column %s has a repetition level %d", leaf.name(), repetition);
+        throw Damage.broken(
+            "column %s has the invalid repetition level %s", leaf.name(), repetition);
       }
       if (place(repetition, definition, counts, to)) {
         int row = counts[lists.size()] - 1;

@@ -45,7 +45,7 @@ final class LeafTypes {
   private static DataType fixed(SchemaElement element) throws IOException {
     int size = element.getType_length();
     if (size <= 0 || size > MAX_FIXED_BYTES) {
-      throw Damage.broken("column %s has values of %d bytes", element.getName(), size);
+      throw Damage.broken("column %s has values of the invalid size %s", element.getName(), size);
     }
     Optional<DecimalType> decimal = decimal(element);
     if (decimal.isPresent()) {
@@ -74,7 +74,8 @@ final class LeafTypes {
           "the decimal column %s of %d digits, more than 76,", element.getName(), precision);
     }
     if (precision < 1 || scale < 0 || scale > precision) {
-      throw Damage.broken("column %s is Decimal(%d, %d)", element.getName(), precision, scale);
+      throw Damage.broken(
+          "column %s has the invalid type Decimal(%s, %s)", element.getName(), precision, scale);
     }
     return Optional.of(new DecimalType(precision, scale));
   }
@@ -106,7 +107,8 @@ final class LeafTypes {
       if (logical.isSetINTEGER()) {
         int bits = logical.getINTEGER().getBitWidth();
         if (bits != 8 && bits != 16 && bits != 32 && bits != 64 || bits == 64 != wide) {
-          throw Damage.broken("column %s has integers of %d bits", element.getName(), bits);
+          throw Damage.broken(
+              "column %s has integers of the invalid width %s", element.getName(), bits);
         }
         String name = (logical.getINTEGER().isIsSigned() ? "Int" : "UInt") + bits;
         return PlainType.named(name).orElseThrow();

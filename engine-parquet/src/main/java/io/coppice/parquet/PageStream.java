@@ -81,7 +81,7 @@ final class PageStream {
     this.values =
         spans.isEmpty() ? chunk.getNum_values() : PageIndex.rowCount(spans, 0, Long.MAX_VALUE);
     if (values < 0) {
-      throw Damage.broken("a chunk of %d values", values);
+      throw Damage.broken("a column chunk claims %s values", values);
     }
   }
 
@@ -102,7 +102,8 @@ final class PageStream {
       ahead = Util.readPageHeader(in);
       int size = ahead.getCompressed_page_size();
       if (size < 0 || size > in.available()) {
-        throw Damage.broken("a page of %d bytes, the chunk has %d more", size, in.available());
+        throw Damage.broken(
+            "a page claims %s bytes, but its column chunk has only %s left", size, in.available());
       }
     }
     return ahead;
@@ -116,7 +117,7 @@ final class PageStream {
     Page page = page(ahead.getDictionary_page_header().getNum_values(), 0, true, arrays);
     int size = page.to() - page.from();
     if (page.count() < 0 || page.count() > size * 8L + 1) {
-      throw Damage.broken("a dictionary of %d values in %d bytes", page.count(), size);
+      throw Damage.broken("a dictionary claims %s values in %s bytes", page.count(), size);
     }
     return page;
   }
@@ -130,7 +131,9 @@ final class PageStream {
               ? ahead.getData_page_header().getNum_values()
               : type == PageType.DATA_PAGE_V2 ? ahead.getData_page_header_v2().getNum_values() : 0;
       if (count < 0 || count > values - read) {
-        throw Damage.broken("a page of %d values, %d of %d are left", count, values - read, values);
+        throw Damage.broken(
+            "a page claims %s values, but only %s of the column chunk's %s are left",
+            count, values - read, values);
       }
       if (count > 0) {
         return count;
@@ -172,7 +175,9 @@ final class PageStream {
     if (repetition < 0
         || definition < 0
         || (long) repetition + definition > ahead.getCompressed_page_size()) {
-      throw Damage.broken("levels of %d and %d bytes", repetition, definition);
+      throw Damage.broken(
+          "a page has repetition and definition levels of the invalid sizes %s and %s",
+          repetition, definition);
     }
     boolean compressed = !own.isSetIs_compressed() || own.isIs_compressed();
     return page(count, repetition + definition, compressed, arrays);
@@ -189,7 +194,7 @@ final class PageStream {
       return new Page(header, count, stored, stored, levelBytes, end);
     }
     if (size < 0) {
-      throw Damage.broken("a page of %d bytes uncompressed", size);
+      throw Damage.broken("a page claims an uncompressed size of %s bytes", size);
     }
     if (size > MAX_PAGE_BYTES) {
       throw Damage.unsupported("a page of %d bytes, more than %d,", size, MAX_PAGE_BYTES);

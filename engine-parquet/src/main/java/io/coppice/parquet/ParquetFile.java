@@ -57,7 +57,7 @@ final class ParquetFile implements AutoCloseable {
 
   FileMetaData footer() throws IOException {
     if (size < MAGIC.length + TAIL_BYTES) {
-      throw Damage.broken("it has %d bytes", size);
+      throw Damage.broken("it has only %s bytes", size);
     }
     ByteBuffer tail = bytes(size - TAIL_BYTES, TAIL_BYTES);
     int length = tail.getInt();
@@ -70,7 +70,7 @@ final class ParquetFile implements AutoCloseable {
       throw Damage.broken("it does not end with PAR1");
     }
     if (length <= 0 || length > size - TAIL_BYTES - MAGIC.length) {
-      throw Damage.broken("a footer of %d bytes, the file has %d", length, size);
+      throw Damage.broken("its footer claims %s bytes, but the file has %s", length, size);
     }
     if (length > MAX_FOOTER_BYTES) {
       throw Damage.unsupported("a footer of %d bytes, more than %d,", length, MAX_FOOTER_BYTES);
@@ -91,7 +91,8 @@ final class ParquetFile implements AutoCloseable {
     long from = start(chunk);
     long count = chunk.getTotal_compressed_size();
     if (from < MAGIC.length || count < 0 || count > size - TAIL_BYTES - from) {
-      throw Damage.broken("a chunk of %d bytes at %d, the file has %d", count, from, size);
+      throw Damage.broken(
+          "a column chunk claims %s bytes at offset %s, but the file has %s", count, from, size);
     }
     return Math.min(from + count + DICTIONARY_HEADER_BYTES, size - TAIL_BYTES);
   }

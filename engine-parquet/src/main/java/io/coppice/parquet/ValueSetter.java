@@ -112,7 +112,9 @@ interface ValueSetter {
     } else if (vector instanceof Float8Vector v) {
       return (row, from) -> v.setSafe(row, from.getDouble());
     }
-    throw Damage.broken("column %s is %s", element.getName(), element.getType());
+    throw Damage.broken(
+        "column %s has the physical type %s, which does not fit its logical type",
+        element.getName(), element.getType());
   }
 
   /** Some writers extend the sign of small unsigned integers, so those may be negative. */
@@ -175,7 +177,7 @@ interface ValueSetter {
     if (nanosOfDay % tickNanos != 0) {
       throw EngineException.of(
           ErrorCode.VALUE_IS_OUT_OF_RANGE_OF_DATA_TYPE,
-          "column %s has nanoseconds, which only DateTime64(9) keeps",
+          "column %s has nanoseconds, which only DateTime64(9) keeps; give it that type in the structure",
           element.getName());
     }
     // 2440588 is the Julian day of 1970-01-01.

@@ -140,7 +140,7 @@ final class VectorColumn implements ColumnDecoder {
           Integer before = elements.put(lists.get(i), counts[i + 1]);
           if (before != null && before != counts[i + 1]) {
             throw Damage.broken(
-                "column %s has lists of %d and of %d elements",
+                "the fields of column %s disagree on the size of its lists: %s and %s elements",
                 column.name(), before, counts[i + 1]);
           }
         }

@@ -98,7 +98,7 @@ public final class BlockFormat {
       if (field <= before || field > 3) {
         throw EngineException.of(
             ErrorCode.INCORRECT_DATA,
-            "%s: a block has the unknown field %d",
+            "%s: a block has the unknown field %s in its header; the sender does not follow the native protocol",
             source.place(),
             field);
       }

@@ -112,7 +112,10 @@ public record ClientInfo(
   private static ClientInfo read(WireReader in, int revision, boolean hasAgent) throws IOException {
     int kind = (int) in.fixed(1);
     if (kind >= Kind.values().length) {
-      throw EngineException.of(ErrorCode.INCORRECT_DATA, "unknown kind of query %d", kind);
+      throw EngineException.of(
+          ErrorCode.INCORRECT_DATA,
+          "a Query packet has the unknown query kind %s; the client does not follow the native protocol",
+          kind);
     }
     if (kind == 0) {
       return new ClientInfo(Kind.NONE, "", "", NO_ADDRESS, 0, 0);

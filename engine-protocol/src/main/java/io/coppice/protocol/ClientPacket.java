@@ -29,7 +29,7 @@ public enum ClientPacket {
     if (number < 0 || number >= values().length) {
       throw EngineException.of(
           ErrorCode.UNKNOWN_PACKET_FROM_CLIENT,
-          "the client sent packet %s, which is not supported",
+          "the client sent a packet of type %s, which is not supported",
           Long.toUnsignedString(number));
     }
     return values()[(int) number];

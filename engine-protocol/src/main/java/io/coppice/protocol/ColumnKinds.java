@@ -85,7 +85,10 @@ record ColumnKinds(Encodings.Kind inner, boolean replicated, boolean detached) {
   }
 
   private static EngineException unknown(Object kind) {
-    return EngineException.of(ErrorCode.INCORRECT_DATA, "unknown kind of serialization %s", kind);
+    return EngineException.of(
+        ErrorCode.INCORRECT_DATA,
+        "the block gives it the unknown serialization kind %s; the data is damaged, or the sender is too new",
+        kind);
   }
 
   /** Fills an empty vector with the column's values. */
@@ -101,7 +104,7 @@ record ColumnKinds(Encodings.Kind inner, boolean replicated, boolean detached) {
         if (frames.frameBytes() != sizeBytes) {
           throw EngineException.of(
               ErrorCode.INCORRECT_DATA,
-              "the values take %d bytes, expected %d",
+              "its compressed values take %s bytes, but the block announced %s; the data is damaged",
               frames.frameBytes(),
               sizeBytes);
         }
@@ -140,7 +143,11 @@ record ColumnKinds(Encodings.Kind inner, boolean replicated, boolean detached) {
     int width = source.readByte();
     if (stated != rows || width > Long.BYTES || Integer.bitCount(width) != 1) {
       throw EngineException.of(
-          ErrorCode.INCORRECT_DATA, "%d indexes of %d bytes for %d rows", stated, width, rows);
+          ErrorCode.INCORRECT_DATA,
+          "the replicated column has %s indexes of %s bytes each, which does not fit its %s rows; the data is damaged",
+          stated,
+          width,
+          rows);
     }
     int[] indexes = new int[rows];
     byte[] index = new byte[Long.BYTES];
@@ -152,7 +159,11 @@ record ColumnKinds(Encodings.Kind inner, boolean replicated, boolean detached) {
     }
     int count = source.readCount(MAX_ENCODED_ROWS, "values of a replicated column");
     if (highest >= count) {
-      throw EngineException.of(ErrorCode.INCORRECT_DATA, "index %d of %d values", highest, count);
+      throw EngineException.of(
+          ErrorCode.INCORRECT_DATA,
+          "the replicated column has the index %s, but only %s values; the data is damaged",
+          highest,
+          count);
     }
     try (FieldVector values = Vectors.emptyLike(to, to.getAllocator())) {
       encoding.read(stream -> source, count, values, 0);

@@ -40,7 +40,10 @@ public final class FrameSource extends Source {
   void requireFrameEnd() {
     if (position != limit) {
       throw EngineException.of(
-          ErrorCode.INCORRECT_DATA, "%s: %d bytes follow the block", place(), limit - position);
+          ErrorCode.INCORRECT_DATA,
+          "%s: %s unexpected bytes follow the block; the data is damaged",
+          place(),
+          limit - position);
     }
   }
 

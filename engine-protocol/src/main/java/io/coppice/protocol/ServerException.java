@@ -46,7 +46,8 @@ public final class ServerException extends EngineException {
     String message = readText(in);
     for (int nested = 0; in.flag(); nested++) {
       if (nested == MAX_NESTED) {
-        throw new java.net.ProtocolException("more than " + MAX_NESTED + " nested exceptions");
+        throw new java.net.ProtocolException(
+            "the server sent an error with more than " + MAX_NESTED + " nested exceptions");
       }
       in.fixed(4);
       readText(in);

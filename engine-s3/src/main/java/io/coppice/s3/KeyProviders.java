@@ -197,7 +197,7 @@ final class KeyProviders {
     String secretKey = value.apply(SdkSystemSetting.AWS_SECRET_ACCESS_KEY);
     if (accessKey.isEmpty() != secretKey.isEmpty()) {
       throw new IllegalArgumentException(
-          "only one of AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY is set");
+          "only one of AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY is set; set both or neither");
     } else if (!accessKey.isEmpty()) {
       return new S3Endpoint(endpoint.url(), accessKey, secretKey, endpoint.region())
           .withSessionToken(value.apply(SdkSystemSetting.AWS_SESSION_TOKEN));

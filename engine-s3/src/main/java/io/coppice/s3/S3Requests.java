@@ -267,7 +267,10 @@ final class S3Requests implements AutoCloseable {
       try {
         work = CompletableFuture.supplyAsync(() -> attempt.run(request), threads);
       } catch (RejectedExecutionException e) {
-        throw new EngineException(ErrorCode.S3_ERROR, "the client of the store is closed", e);
+        throw new EngineException(
+            ErrorCode.S3_ERROR,
+            "can't send a request to the object store: its S3 client is already closed",
+            e);
       }
       long wantedNanos = startNanos;
       while (!poll(work, POLL_MILLIS)) {

@@ -83,7 +83,7 @@ record OperationNodes(String root, String name, String self) {
             .contains(refused.reason())) {
       throw EngineException.of(
           ErrorCode.UNEXPECTED_ZOOKEEPER_ERROR,
-          "ZooKeeper refused a request about a backup: %s",
+          "ZooKeeper refused a request about a backup: %s; check the ZooKeeper path for backups, and that this server's identity may write there",
           refused.reason());
     }
     return result instanceof MultiResult.Committed;

@@ -71,7 +71,10 @@ final class ArchiveSource implements FileSource {
     Throwable reason = cause.getCause() instanceof IOException inner ? inner : cause;
     return new EngineException(
         ErrorCode.BACKUP_DAMAGED,
-        "the archive " + archive + " can't be read: " + reason.getMessage(),
+        "the archive "
+            + archive
+            + " is damaged or incomplete, and can't be read: "
+            + reason.getMessage(),
         cause);
   }
 

@@ -82,7 +82,7 @@ record FileListExchange(StageSync sync, FileStore destination) {
       if (!found.toString().equals(expected)) {
         throw EngineException.of(
             ErrorCode.BACKUP_DAMAGED,
-            "%s: expected %s, found %s",
+            "%s, a host's list of files, is damaged: expected %s, found %s; run the backup again",
             destination.describe(file(host)),
             expected,
             found);

@@ -236,7 +236,7 @@ public final class Operations {
         host.source().sendSpools(statement.elements());
       }
     } catch (IOException e) {
-      throw IoFailures.ofWrite("send the spools", e);
+      throw IoFailures.ofWrite("send the queued rows of Distributed tables", e);
     }
   }
 

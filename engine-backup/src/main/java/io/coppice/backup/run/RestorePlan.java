@@ -238,7 +238,7 @@ final class RestorePlan {
         throw e.code() != ErrorCode.CANNOT_RESTORE_DATABASE
             ? e
             : e.within(
-                "a new UUID needs %s = 1, and with the UUID '%s' of the backup"
+                "restoring the database with a new UUID needs %s = 1, and it cannot keep the UUID '%s' of the backup"
                     .formatted(BackupSettings.ALLOW_SEPARATE, stored.uuid().get()));
       }
     }

@@ -107,7 +107,9 @@ public interface RestoreTarget {
 
   /** A definition with another storage policy, or with none for the empty name. */
   default CreateTable withStoragePolicy(CreateTable create, String policy) {
-    throw EngineException.of(ErrorCode.NOT_IMPLEMENTED, "this engine has no storage policies");
+    throw EngineException.of(
+        ErrorCode.NOT_IMPLEMENTED,
+        "this restore target has no storage policies; restore on a server");
   }
 
   /** What becomes of an access entity or function whose name is taken. */

@@ -71,7 +71,7 @@ record SnapshotAgreement(Operation operation, BackupSource source, Optional<Stag
       if (time.monotonicNanos() - start > limit.toNanos()) {
         throw EngineException.of(
             ErrorCode.INCONSISTENT_METADATA_FOR_BACKUP,
-            "the tables kept changing for %d s: %s",
+            "the tables kept changing for %s s: %s; run the backup again, or raise backups/collect_metadata_timeout in the configuration",
             limit.toSeconds(),
             obstacle.get());
       }

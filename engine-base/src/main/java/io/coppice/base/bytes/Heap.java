@@ -363,7 +363,7 @@ public final class Heap {
   /** The error of a query for which the JVM has refused an allocation that nobody announced. */
   public static EngineException exhausted(OutOfMemoryError cause) {
 
-    EngineException error = full("the JVM has refused memory (" + cause.getMessage() + ")");
+    EngineException error = full("the JVM is out of memory (" + cause.getMessage() + ")");
     return new EngineException(error.code(), error.getMessage(), cause);
   }
 
@@ -375,7 +375,7 @@ public final class Heap {
 
     return EngineException.of(
         ErrorCode.MEMORY_LIMIT_EXCEEDED,
-        "%s; ask for less at once, or raise -Xmx, which is about %d MiB",
+        "%s; process less data at once, or raise -Xmx, which is about %s MiB",
         what,
         MAX_BYTES >> 20);
   }

@@ -110,7 +110,7 @@ public final class VarUInt {
     return encodedBytes == 0
         ? EngineException.of(
             ErrorCode.CANNOT_READ_ALL_DATA,
-            "%s: ends inside the variable-length number at offset %d",
+            "%s: ends inside the variable-length number at offset %s; the data is cut short",
             name,
             offset)
         : EngineException.of(

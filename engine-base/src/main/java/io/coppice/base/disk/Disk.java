@@ -49,7 +49,9 @@ public interface Disk {
     byte[] bytes = readAll(path, sizeBytes);
     if (bytes.length != sizeBytes) {
       throw new FileSystemException(
-          describe(path), null, "has " + bytes.length + " bytes, listed with " + sizeBytes);
+          describe(path),
+          null,
+          "has " + bytes.length + " bytes, but its directory listed " + sizeBytes);
     }
     return bytes;
   }

@@ -21,7 +21,8 @@ public final class DiskPath {
     if (path.isEmpty()) {
       return path;
     }
-    Check.argument(path.length() <= MAX_CHARS, "path of %d characters", path.length());
+    Check.argument(
+        path.length() <= MAX_CHARS, "a path of %s characters is too long", path.length());
     for (int from = 0; from <= path.length(); ) {
       int slash = path.indexOf('/', from);
       int to = slash < 0 ? path.length() : slash;

@@ -124,7 +124,9 @@ final class LocalDirectory implements OpenDirectory {
     }
     if (target.position() != sizeBytes) {
       throw new FileSystemException(
-          file.toString(), null, "has another size than the " + sizeBytes + " bytes listed");
+          file.toString(),
+          null,
+          "no longer has the " + sizeBytes + " bytes that its directory listed");
     }
     return Arrays.copyOf(target.array(), sizeBytes);
   }

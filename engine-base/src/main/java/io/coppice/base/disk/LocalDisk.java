@@ -509,7 +509,7 @@ public final class LocalDisk implements Disk {
 
     @Override
     public int read(long offset, ByteBuffer target) throws IOException {
-      Check.argument(offset >= 0, "offset %d", offset);
+      Check.argument(offset >= 0, "the offset %s is negative", offset);
       int total = 0;
       while (target.hasRemaining()) {
         int count = channel.read(target, offset + total);

@@ -27,7 +27,11 @@ public final class Turn {
    */
   public <T> T take(Supplier<T> work) {
     if (!freed.await(LIMIT, () -> taken.compareAndSet(false, true))) {
-      throw EngineException.of(ErrorCode.TIMEOUT_EXCEEDED, "waited for %s to %s", LIMIT, what);
+      throw EngineException.of(
+          ErrorCode.TIMEOUT_EXCEEDED,
+          "can't %s: waited %s minutes for other threads to finish the same work",
+          what,
+          LIMIT.toMinutes());
     }
     try {
       return work.get();

@@ -126,7 +126,7 @@ record Extent(String object, long offset, int sizeBytes) {
         crc.update(bytes.limit(Math.min(ends, to) - from));
         addUnread(crc, to, ends);
         if (sums.getInt(Integer.BYTES * page) != (int) crc.getValue() + page + salt) {
-          throw new IOException(extent.path() + " has a wrong checksum at " + begins);
+          throw new IOException(extent.path() + " has a wrong checksum at offset " + begins);
         }
       }
     }

@@ -141,7 +141,7 @@ public record ObjectFile(List<Piece> objects, int referenceCount, boolean readOn
     if (version < 1 || version > VERSION) {
       throw EngineException.of(
           ErrorCode.UNKNOWN_FORMAT,
-          "%s: the metadata of an object disk has version %d, expected 1 to %d",
+          "%s: the metadata of an object disk has version %s, expected 1 to %s; it is damaged, or a newer release wrote it",
           name,
           version,
           VERSION);
@@ -188,7 +188,10 @@ public record ObjectFile(List<Piece> objects, int referenceCount, boolean readOn
     private char next() {
       if (atEnd()) {
         throw EngineException.of(
-            ErrorCode.ATTEMPT_TO_READ_AFTER_EOF, "%s: the metadata ends at byte %d", name, at);
+            ErrorCode.ATTEMPT_TO_READ_AFTER_EOF,
+            "%s: the metadata file of an object disk is cut short at byte %s",
+            name,
+            at);
       }
       return (char) (text[at++] & 0xff);
     }

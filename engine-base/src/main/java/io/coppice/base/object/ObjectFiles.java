@@ -139,7 +139,9 @@ public final class ObjectFiles implements Disk {
 
   private EngineException refused(String path) {
     return EngineException.of(
-        ErrorCode.READONLY, "can't change %s: it is read without a server", describe(path));
+        ErrorCode.READONLY,
+        "can't change %s: it was opened read-only, directly from the object store; make the change through a server",
+        describe(path));
   }
 
   @Override

@@ -208,7 +208,10 @@ final class PackedDirectory implements Closeable {
 
   private static EngineException damaged(String description, String what) {
     return EngineException.of(
-        ErrorCode.CORRUPTED_DATA, "%s: the packed directory is damaged in %s", description, what);
+        ErrorCode.CORRUPTED_DATA,
+        "%s: the packed directory is damaged: %s is invalid",
+        description,
+        what);
   }
 
   boolean has(String name) {

@@ -51,7 +51,7 @@ final class DocumentRows {
     if (total > Vectors.MOST_BYTES) {
       throw EngineException.of(
           ErrorCode.TOO_LARGE_STRING_SIZE,
-          "documents of %d bytes in one batch, at most %d fit; read fewer rows at once",
+          "the JSON values of one batch take %s bytes, but at most %s fit; read fewer rows at once",
           total,
           Vectors.MOST_BYTES);
     }

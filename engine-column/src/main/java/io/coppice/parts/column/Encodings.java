@@ -27,6 +27,7 @@ import io.coppice.parts.table.TableDependencies;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.types.pojo.Field;
@@ -376,7 +377,11 @@ public final class Encodings {
 
   @FormatMethod
   static EngineException incorrect(Source source, String format, Object... arguments) {
-    return EngineException.of(ErrorCode.INCORRECT_DATA, format, arguments).within(source.place());
+    return EngineException.of(
+        ErrorCode.INCORRECT_DATA,
+        "%s: %s; the data is damaged, or its format is not supported",
+        source.place(),
+        String.format(Locale.ROOT, format, arguments));
   }
 
   private Encoding tuple(TupleType type, StreamName base, int depth, Kind kind, boolean sizes) {

@@ -311,7 +311,7 @@ final class LowCardinality extends Encoding {
     if (version != VERSION) {
       throw EngineException.of(
           ErrorCode.CORRUPTED_DATA,
-          "%s: version %d of a LowCardinality dictionary, expected %d",
+          "%s: a LowCardinality dictionary has version %s, expected %s; the data is damaged",
           source.place(),
           version,
           VERSION);
@@ -380,7 +380,7 @@ final class LowCardinality extends Encoding {
         if (positions[i] < 0 || positions[i] >= keyCount) {
           throw EngineException.of(
               ErrorCode.CORRUPTED_DATA,
-              "%s: a LowCardinality column has the index %d, but its dictionary has only %d keys",
+              "%s: a LowCardinality column has the index %d, but its dictionary has only %s keys; the data is damaged",
               source.place(),
               positions[i],
               keyCount);
@@ -476,7 +476,7 @@ final class LowCardinality extends Encoding {
     if ((flags & ~known) != 0 || (flags & 0xFF) > 3) {
       throw EngineException.of(
           ErrorCode.CORRUPTED_DATA,
-          "%s: flags 0x%x before LowCardinality indexes, known are 0x%x and widths 0 to 3",
+          "%s: a LowCardinality column has the unknown flags 0x%x (known are 0x%x and widths 0 to 3); the data is damaged",
           source.place(),
           flags,
           known & ~0xFF);
@@ -508,7 +508,7 @@ final class LowCardinality extends Encoding {
       if (own == null) {
         throw EngineException.of(
             ErrorCode.CORRUPTED_DATA,
-            "%s: LowCardinality indexes with neither a dictionary nor keys of their own",
+            "%s: a LowCardinality column has indexes, but no dictionary for them; the data is damaged",
             source.place());
       }
       markNull(own);

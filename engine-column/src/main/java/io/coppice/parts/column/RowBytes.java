@@ -136,7 +136,7 @@ public final class RowBytes {
     if (neededBytes > Integer.MAX_VALUE / 2) {
       throw EngineException.of(
           ErrorCode.MEMORY_LIMIT_EXCEEDED,
-          "keys of %d bytes exceed the limit of 1 GiB; use shorter keys, or fewer rows at once",
+          "the keys of one batch of rows take %s bytes, which exceeds the limit of 1 GiB; use shorter keys, or fewer rows at once",
           neededBytes);
     }
     Heap.taking(neededBytes * 2);

@@ -254,7 +254,7 @@ final class SharedColumns extends SharedData {
     if (rows != chunkRows) {
       throw EngineException.of(
           ErrorCode.INCORRECT_DATA,
-          "the shared data of a JSON column has %d rows, expected %d",
+          "a JSON column is damaged: its shared data has %s rows, expected %s",
           chunkRows,
           rows);
     }

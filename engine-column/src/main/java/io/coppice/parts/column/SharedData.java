@@ -66,13 +66,16 @@ abstract class SharedData implements AutoCloseable {
   /** Checks that a path which was read is not typed. */
   final void checkPath(byte[] bytes, int from, int to) {
     if (type.indexOfPath(bytes, from, to) >= 0) {
-      throw EngineException.of(ErrorCode.INCORRECT_DATA, "a JSON has a typed path in shared data");
+      throw EngineException.of(
+          ErrorCode.INCORRECT_DATA,
+          "a JSON column is damaged: its shared data holds a path that has a declared type");
     }
   }
 
   static EngineException outOfOrder() {
     return EngineException.of(
-        ErrorCode.INCORRECT_DATA, "the paths in the shared data of a JSON are not in order");
+        ErrorCode.INCORRECT_DATA,
+        "a JSON column is damaged: the paths in its shared data are not in order");
   }
 
   /** Appends an entry with a value that was read, checked and made canonical. NULL gives none. */

@@ -135,7 +135,7 @@ final class Sparse extends Encoding {
       if (group < 0 || (group & ~END_OF_GRANULE) > Integer.MAX_VALUE) {
         throw EngineException.of(
             ErrorCode.CORRUPTED_DATA,
-            "%s: a sparse column has an impossible run of %s default values",
+            "%s: a sparse column has an impossible run of %s default values; the data is damaged",
             source.place(),
             Long.toUnsignedString(group & ~END_OF_GRANULE));
       }
@@ -169,7 +169,7 @@ final class Sparse extends Encoding {
     if (!ended || defaultsLeft > 0 || valueWaits) {
       throw EngineException.of(
           ErrorCode.CORRUPTED_DATA,
-          "%s: the positions of a sparse column do not end with the granule",
+          "%s: the positions of a sparse column do not end with the granule; the data is damaged",
           source.place());
     }
   }

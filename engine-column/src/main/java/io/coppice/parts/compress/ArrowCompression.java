@@ -140,7 +140,7 @@ public final class ArrowCompression implements CompressionCodec.Factory {
       if (said >= 0 && said != size) {
         throw EngineException.of(
             ErrorCode.CANNOT_DECOMPRESS,
-            "an Arrow buffer holds a frame of %d bytes, expected %d",
+            "a compressed Arrow buffer is damaged: it holds a frame of %s bytes, expected %s",
             said,
             size);
       }

@@ -5,6 +5,7 @@ import com.google.errorprone.annotations.FormatString;
 import io.coppice.base.bytes.Memory;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import java.util.Locale;
 
 /** Checks shared by the decoders of bodies. */
 final class Body {
@@ -21,7 +22,10 @@ final class Body {
   /** The error of {@link #expect}, for loops that must not box its arguments. */
   @FormatMethod
   static EngineException refusal(@FormatString String message, Object... values) {
-    return EngineException.of(ErrorCode.CANNOT_DECOMPRESS, message, values);
+    return EngineException.of(
+        ErrorCode.CANNOT_DECOMPRESS,
+        "the compressed data is damaged: %s",
+        String.format(Locale.ROOT, message, values));
   }
 
   /**
@@ -32,12 +36,12 @@ final class Body {
    */
   static int start(
       String codec, long source, int sourceSize, long target, int targetSize, int widthLimit) {
-    expect(sourceSize >= 2, "%s: a body of %d bytes", codec, sourceSize);
+    expect(sourceSize >= 2, "%s: %s bytes are too few", codec, sourceSize);
     int widthBytes = Memory.getByte(source) & 0xff;
     int skip = Memory.getByte(source + 1) & 0xff;
     expect(
         Integer.bitCount(widthBytes) == 1 && widthBytes <= widthLimit,
-        "%s: width %d",
+        "%s: the width %s is invalid",
         codec,
         widthBytes);
     expect(
@@ -48,7 +52,7 @@ final class Body {
         targetSize,
         widthBytes,
         targetSize % widthBytes);
-    expect(2 + skip <= sourceSize, "%s: a body of %d bytes", codec, sourceSize);
+    expect(2 + skip <= sourceSize, "%s: %s bytes are too few", codec, sourceSize);
     Memory.copy(source + 2, target, skip);
     return widthBytes | skip << 8;
   }

@@ -151,7 +151,7 @@ public record CodecChain(List<Codec> codecs) {
       if (Integer.bitCount(given.getAsInt()) != 1) {
         throw EngineException.of(
             ErrorCode.ILLEGAL_CODEC_PARAMETER,
-            "codec %s: width %d, expected 1, 2, 4 or 8",
+            "codec %s: the width of a value is given as %s bytes, expected 1, 2, 4 or 8",
             call.name(),
             given.getAsInt());
       }
@@ -173,7 +173,7 @@ public record CodecChain(List<Codec> codecs) {
           default ->
               throw EngineException.of(
                   ErrorCode.ILLEGAL_CODEC_PARAMETER,
-                  "codec T64: variant %s, expected 'byte' or 'bit'",
+                  "codec T64: its parameter is %s, expected 'byte' or 'bit'",
                   call.arguments().get(0));
         };
     T64Type found =
@@ -194,7 +194,7 @@ public record CodecChain(List<Codec> codecs) {
     if (given.isPresent() && given.getAsInt() != 4 && given.getAsInt() != 8) {
       throw EngineException.of(
           ErrorCode.ILLEGAL_CODEC_PARAMETER,
-          "codec FPC: width %d, expected 4 or 8",
+          "codec FPC: the width of a value is given as %s bytes, expected 4 or 8",
           given.getAsInt());
     }
     if (type.isPresent() && type.get() != PlainType.FLOAT32 && type.get() != PlainType.FLOAT64) {

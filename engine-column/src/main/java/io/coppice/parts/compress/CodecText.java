@@ -52,7 +52,7 @@ record CodecText(String name, List<String> arguments) {
     if (value < from || value > to) {
       throw EngineException.of(
           ErrorCode.ILLEGAL_CODEC_PARAMETER,
-          "codec %s: parameter %s, expected %d to %d",
+          "codec %s has the parameter %s, expected %d to %d",
           name,
           argument,
           from,
@@ -153,7 +153,7 @@ record CodecText(String name, List<String> arguments) {
     private EngineException broken() {
       return EngineException.of(
           ErrorCode.ILLEGAL_SYNTAX_FOR_CODEC_TYPE,
-          "'%s' is not a list of codecs: unexpected at character %d",
+          "'%s' is not a list of codecs: syntax error at character %s; expected a list such as Delta, ZSTD(3)",
           text,
           at);
     }

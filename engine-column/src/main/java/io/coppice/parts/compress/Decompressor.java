@@ -106,7 +106,7 @@ public final class Decompressor implements AutoCloseable {
         if (out.sizeBytes() + header.uncompressedSizeBytes() > limitBytes) {
           throw EngineException.of(
               ErrorCode.TOO_LARGE_SIZE_COMPRESSED,
-              "%s: the frames up to %d hold more than %d bytes",
+              "%s: the data up to offset %s decompresses to more than the limit of %s bytes",
               file,
               offset,
               limitBytes);

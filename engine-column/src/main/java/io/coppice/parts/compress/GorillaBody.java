@@ -117,7 +117,7 @@ final class GorillaBody {
         headBits = 3 + 2 * leadingBits;
         if (length == 0 || trailing < 0) {
           throw Body.refusal(
-              "damaged Gorilla data: a window of %d bits after %d leading bits does not fit a"
+              "Gorilla: a window of %d bits after %d leading bits does not fit a"
                   + " value of %d bits",
               length, leading, 8 * widthBytes);
         }

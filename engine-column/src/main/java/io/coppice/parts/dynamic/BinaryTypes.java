@@ -114,7 +114,9 @@ public final class BinaryTypes {
       case ALIAS -> alias(type, out);
       case OPAQUE ->
           throw EngineException.of(
-              ErrorCode.NOT_IMPLEMENTED, "values of %s are not supported", type.text());
+              ErrorCode.NOT_IMPLEMENTED,
+              "values of %s are not supported here, because that type has no binary encoding",
+              type.text());
     };
   }
 
@@ -218,7 +220,7 @@ public final class BinaryTypes {
     if (depth > MAX_DEPTH || text.length() > MAX_TEXT_CHARS) {
       throw EngineException.of(
           ErrorCode.TOO_DEEP_RECURSION,
-          "a type is nested deeper than %d levels or is too long",
+          "a binary-encoded type is nested deeper than %s levels or is too long",
           MAX_DEPTH);
     }
     if (SINGLE[code] != null) {
@@ -325,7 +327,7 @@ public final class BinaryTypes {
   private static EngineException unknown(int code) {
     return EngineException.of(
         ErrorCode.UNKNOWN_TYPE,
-        "a value has an unknown type, whose binary code begins with %02x",
+        "a value has an unknown type, whose binary code begins with %02x; the data is damaged, or the type is not supported",
         code);
   }
 }

@@ -45,7 +45,9 @@ public final class ValueCopier {
       copyDynamic(in, out);
       if (in.position() < to) {
         throw EngineException.of(
-            ErrorCode.INCORRECT_DATA, "%d bytes follow a Dynamic value", to - in.position());
+            ErrorCode.INCORRECT_DATA,
+            "a Dynamic value is damaged: it has %s bytes too many",
+            to - in.position());
       }
     }
   }
@@ -101,7 +103,10 @@ public final class ValueCopier {
     int count = in.readCount();
     if (count > MAX_EMPTY_ELEMENTS && element.defaultValue().length == 0) {
       throw EngineException.of(
-          ErrorCode.TOO_LARGE_ARRAY_SIZE, "an array has %d elements of %s", count, element);
+          ErrorCode.TOO_LARGE_ARRAY_SIZE,
+          "an array has %s elements of %s, which is too many",
+          count,
+          element);
     }
     out.varUInt(count);
     for (int i = 0; i < count; i++) {
@@ -117,7 +122,10 @@ public final class ValueCopier {
       copy(type.child(member), in, out, depth);
     } else if (member != 255) {
       throw EngineException.of(
-          ErrorCode.INCORRECT_DATA, "%s has no member with the discriminator %d", type, member);
+          ErrorCode.INCORRECT_DATA,
+          "a value of %s is damaged: it refers to type number %s, which does not exist",
+          type,
+          member);
     }
   }
 
@@ -154,7 +162,9 @@ public final class ValueCopier {
     @Override
     public void pass(long count) throws IOException {
       if (count < 0 || count > Integer.MAX_VALUE) {
-        throw EngineException.of(ErrorCode.INCORRECT_DATA, "a state has a size beyond 2 GiB");
+        throw EngineException.of(
+            ErrorCode.INCORRECT_DATA,
+            "the state of an aggregate function claims more than 2 GiB; the data is damaged");
       }
       in.copy((int) count, out);
     }

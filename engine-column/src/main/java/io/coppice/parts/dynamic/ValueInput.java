@@ -74,7 +74,9 @@ public abstract class ValueInput {
         return value;
       }
     }
-    throw EngineException.of(ErrorCode.INCORRECT_DATA, "a number has more than 64 bits");
+    throw EngineException.of(
+        ErrorCode.INCORRECT_DATA,
+        "a binary value is damaged: a variable-length number in it has more than 64 bits");
   }
 
   /** A count or a size. */
@@ -83,7 +85,7 @@ public abstract class ValueInput {
     if (count < 0 || count > 1 << 30) {
       throw EngineException.of(
           ErrorCode.TOO_LARGE_ARRAY_SIZE,
-          "a value says that it has %s elements or bytes; the limit is 2^30",
+          "a binary value claims %s elements or bytes, but the limit is 2^30; the data is damaged or in another format",
           Long.toUnsignedString(count));
     }
     return (int) count;
@@ -141,7 +143,9 @@ public abstract class ValueInput {
     private void require(int count) {
       if (count > end - at) {
         throw EngineException.of(
-            ErrorCode.CANNOT_READ_ALL_DATA, "a value ends %d bytes early", count - (end - at));
+            ErrorCode.CANNOT_READ_ALL_DATA,
+            "a binary value is cut short: it ends %s bytes early",
+            count - (end - at));
       }
     }
   }
@@ -192,7 +196,7 @@ public abstract class ValueInput {
       if (flag > 1) {
         throw EngineException.of(
             ErrorCode.INCORRECT_DATA,
-            "%s: %d at offset %d, expected 0 or 1",
+            "%s: found the byte %s at offset %s, expected 0 or 1; the data is damaged or in another format",
             reader.name(),
             flag,
             reader.offset() - 1);

@@ -136,7 +136,7 @@ public record ChecksumsFile(SortedMap<String, Entry> files) {
     if (!FIRST_LINE.matcher(head).matches() || end == bytes.length) {
       throw EngineException.of(
           ErrorCode.CANNOT_PARSE_INPUT_ASSERTION_FAILED,
-          "%s, line 1: expected 'checksums format version: 4', found '%s'",
+          "%s, line 1: expected 'checksums format version: 4', found '%s'; the file is damaged",
           name,
           head);
     }
@@ -152,7 +152,10 @@ public record ChecksumsFile(SortedMap<String, Entry> files) {
       }
       default ->
           throw EngineException.of(
-              ErrorCode.UNKNOWN_FORMAT, "%s: '%s', expected version 1 to 4", name, head);
+              ErrorCode.UNKNOWN_FORMAT,
+              "%s: it begins with '%s', expected version 1 to 4; it is damaged, or a newer release wrote it",
+              name,
+              head);
     }
     return new ChecksumsFile(files);
   }
@@ -173,7 +176,7 @@ public record ChecksumsFile(SortedMap<String, Entry> files) {
       } else {
         throw EngineException.of(
             ErrorCode.INCORRECT_DATA,
-            "%s: %s is compressed: %d, expected 0 or 1",
+            "%s: the compression flag of %s is %s, expected 0 or 1; the file is damaged",
             in.name(),
             file,
             compressed);
@@ -188,7 +191,7 @@ public record ChecksumsFile(SortedMap<String, Entry> files) {
     if (size < 0 || contentSize < 0) {
       throw EngineException.of(
           ErrorCode.INCORRECT_DATA,
-          "%s: the sizes of %s are impossible: %s bytes, uncompressed %s",
+          "%s: the sizes of %s are impossible: %s bytes, uncompressed %s; the file is damaged",
           name,
           file,
           Long.toUnsignedString(size),
@@ -202,7 +205,8 @@ public record ChecksumsFile(SortedMap<String, Entry> files) {
   private static void put(String file, Entry entry, String name, SortedMap<String, Entry> files) {
     FileNames.checkStaysInside(file, name);
     if (files.put(file, entry) != null) {
-      throw EngineException.of(ErrorCode.INCORRECT_DATA, "%s: %s appears twice", name, file);
+      throw EngineException.of(
+          ErrorCode.INCORRECT_DATA, "%s: %s appears twice; the file is damaged", name, file);
     }
   }
 

@@ -59,7 +59,7 @@ public record ColumnsFile(List<Column> columns) {
       in.expect(" ");
       String type = in.line();
       if (type.isEmpty() || type.endsWith("\r")) {
-        throw in.broken("a type before it");
+        throw in.broken("a column's type on the previous line");
       }
       if (!names.add(column)) {
         throw EngineException.of(

@@ -68,7 +68,7 @@ public record ColumnsSubstreamsFile(List<Column> columns) {
         in.expect("\t");
         String stream = in.line();
         if (stream.isEmpty() || stream.indexOf('/') >= 0) {
-          throw in.broken("the name of a stream before it");
+          throw in.broken("the name of a stream on the previous line");
         }
         streams.add(stream);
       }

@@ -43,7 +43,7 @@ public enum FormatVersionFile {
     }
     throw EngineException.of(
         ErrorCode.UNKNOWN_FORMAT,
-        "%s: expected version 0 or 1, found '%s'",
+        "%s: expected version 0 or 1, found '%s'; it is damaged, or a newer release wrote it",
         name,
         text.substring(0, Math.min(20, text.length())));
   }

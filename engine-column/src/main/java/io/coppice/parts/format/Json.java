@@ -101,13 +101,13 @@ final class Json {
   }
 
   static EngineException unknown(JsonParser in, String name) {
-    return broken(in, "no member '" + name + "', which this version does not know");
+    return broken(in, "a known member instead of '" + name + "'");
   }
 
   static EngineException broken(JsonParser in, String expected) {
     return EngineException.of(
         ErrorCode.CORRUPTED_DATA,
-        "expected %s at character %d",
+        "expected %s at character %s; the file is damaged, or a newer release wrote it",
         expected,
         in.currentTokenLocation().getCharOffset() < 0
             ? in.currentTokenLocation().getByteOffset()

@@ -108,7 +108,7 @@ public final class MarkFile {
           boolean goesDown =
               frame < before || (frame == before && inFrame < entries[at - stride + 2 * place + 1]);
           if (goesDown) {
-            throw broken(name, mark, place, "lies before the mark before it");
+            throw broken(name, mark, place, "lies before the previous mark");
           }
         }
       }
@@ -131,7 +131,7 @@ public final class MarkFile {
     int at = mark * stride + 2 * place;
     return EngineException.of(
         ErrorCode.CORRUPTED_DATA,
-        "%s: mark %d of %d, place %d: offset %s, %s in the frame, %s",
+        "%s: mark %s of %s, entry %s (offset %s, %s in the frame) %s; the file is damaged",
         name,
         mark,
         markCount,
@@ -158,7 +158,7 @@ public final class MarkFile {
         while (frameOffset(mark, place) <= dataSizeBytes) {
           mark++;
         }
-        throw broken(name, mark, place, "the data ends at " + dataSizeBytes);
+        throw broken(name, mark, place, "is too large, because the data ends at " + dataSizeBytes);
       }
     }
   }

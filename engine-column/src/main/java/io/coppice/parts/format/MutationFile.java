@@ -65,7 +65,10 @@ public record MutationFile(Instant createTime, String commands) {
 
   private static EngineException broken(String name, String expected) {
     return EngineException.of(
-        ErrorCode.CANNOT_PARSE_INPUT_ASSERTION_FAILED, "%s: expected %s", name, expected);
+        ErrorCode.CANNOT_PARSE_INPUT_ASSERTION_FAILED,
+        "%s: expected %s; the mutation's file is damaged",
+        name,
+        expected);
   }
 
   /** The bytes of the file. */
@@ -108,7 +111,7 @@ public record MutationFile(Instant createTime, String commands) {
         continue;
       }
       if (++i == text.length()) {
-        throw broken(name, "something behind the last backslash");
+        throw broken(name, "a character after the last backslash");
       }
       char escaped = text.charAt(i);
       out.append(

@@ -65,7 +65,10 @@ public record PackedFile(int version, List<Entry> entries) {
     int version = in.u8();
     if (version > 1) {
       throw EngineException.of(
-          ErrorCode.UNKNOWN_FORMAT, "%s: version %d, expected 0 or 1", name, version);
+          ErrorCode.UNKNOWN_FORMAT,
+          "%s: its format version is %s, expected 0 or 1; it is damaged, or a newer release wrote it",
+          name,
+          version);
     }
     int shortest = 1 + 1 + 8 * (2 + version);
     long count = in.u64();
@@ -83,7 +86,8 @@ public record PackedFile(int version, List<Entry> entries) {
     for (long i = 0; i < count; i++) {
       String file = FileNames.checkStaysInside(in.string(255), name);
       if (!names.add(file)) {
-        throw EngineException.of(ErrorCode.INCORRECT_DATA, "%s: %s appears twice", name, file);
+        throw EngineException.of(
+            ErrorCode.INCORRECT_DATA, "%s: %s appears twice; the file is damaged", name, file);
       }
       places.add(new Place(file, in.u64(), in.u64(), version == 0 ? 0 : in.u64()));
     }

@@ -151,7 +151,10 @@ public record SerializationFile(
     SerializationFile read(byte[] bytes, String file) {
       Json.read(bytes, 0, file, this::member);
       if (version < 0) {
-        throw EngineException.of(ErrorCode.CORRUPTED_DATA, "%s: member version is missing", file);
+        throw EngineException.of(
+            ErrorCode.CORRUPTED_DATA,
+            "%s: the member 'version' is missing; the file is damaged",
+            file);
       }
       return new SerializationFile(version, propagate, typeVersions, List.copyOf(columns.values()));
     }
@@ -175,7 +178,7 @@ public record SerializationFile(
         throw Json.broken(in, "a column with a name");
       }
       if (columns.put(columnName[0], new Column(columnName[0], info)) != null) {
-        throw Json.broken(in, "column " + columnName[0] + " once");
+        throw Json.broken(in, "column " + columnName[0] + " only once");
       }
     }
 
@@ -202,7 +205,7 @@ public record SerializationFile(
             }
           });
       if (kind[0] == null || counts[0] < 0 || counts[1] < 0) {
-        throw Json.broken(in, "kind, num_defaults and num_rows before it");
+        throw Json.broken(in, "kind, num_defaults and num_rows in the object that ends");
       }
       return new Info(
           kind[0],

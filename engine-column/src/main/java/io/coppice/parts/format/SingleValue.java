@@ -151,7 +151,9 @@ public abstract class SingleValue {
       }
       if (alwaysNull && in.peek() == 0) {
         throw EngineException.of(
-            ErrorCode.INCORRECT_DATA, "%s: a value of type Nothing", in.name());
+            ErrorCode.INCORRECT_DATA,
+            "%s: it holds a value of type Nothing, which cannot be stored; the file is damaged",
+            in.name());
       }
       fillSkippedRows(vector, row);
       try {

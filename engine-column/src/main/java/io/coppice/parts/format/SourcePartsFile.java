@@ -57,7 +57,10 @@ public record SourcePartsFile(List<Source> sources) {
     int version = in.u8();
     if (version != 0) {
       throw EngineException.of(
-          ErrorCode.UNKNOWN_FORMAT, "%s: version %d, expected 0", name, version);
+          ErrorCode.UNKNOWN_FORMAT,
+          "%s: its format version is %s, expected 0; it is damaged, or a newer release wrote it",
+          name,
+          version);
     }
     long count = in.u64();
     if (count < 0 || count > in.remaining() / SHORTEST_SOURCE) {

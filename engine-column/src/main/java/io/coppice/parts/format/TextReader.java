@@ -28,7 +28,9 @@ final class TextReader {
               .toString();
     } catch (CharacterCodingException e) {
       throw new EngineException(
-          ErrorCode.CANNOT_PARSE_INPUT_ASSERTION_FAILED, name + ": not a text in UTF-8", e);
+          ErrorCode.CANNOT_PARSE_INPUT_ASSERTION_FAILED,
+          name + ": not a text in UTF-8; the file is damaged",
+          e);
     }
   }
 
@@ -110,7 +112,7 @@ final class TextReader {
   String line() {
     int end = text.indexOf('\n', at);
     if (end < 0) {
-      throw broken("a line feed after what follows");
+      throw broken("a line that ends with a line feed");
     }
     String line = text.substring(at, end);
     at = end + 1;
@@ -167,7 +169,7 @@ final class TextReader {
     String found = text.substring(at, Math.min(text.length(), at + 40)).replace("\n", "\\n");
     return EngineException.of(
         ErrorCode.CANNOT_PARSE_INPUT_ASSERTION_FAILED,
-        "%s, line %d: expected %s, found '%s'",
+        "%s, line %d: expected %s, found '%s'; the file is damaged",
         name,
         line,
         expected,

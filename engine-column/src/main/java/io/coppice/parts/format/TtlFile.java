@@ -110,7 +110,10 @@ public record TtlFile(List<Rule> columns, Optional<Times> table, Map<RuleKind, L
     String[] subject = new String[1];
     Times times = times(in, subjectName, subject);
     if (subject[0] == null) {
-      throw EngineException.of(ErrorCode.CORRUPTED_DATA, "a rule without %s", subjectName);
+      throw EngineException.of(
+          ErrorCode.CORRUPTED_DATA,
+          "a TTL rule lacks the member '%s'; the file is damaged",
+          subjectName);
     }
     return new Rule(subject[0], times);
   }
@@ -135,7 +138,9 @@ public record TtlFile(List<Rule> columns, Optional<Times> table, Map<RuleKind, L
           }
         });
     if (seconds[0] == Long.MIN_VALUE || seconds[1] == Long.MIN_VALUE) {
-      throw EngineException.of(ErrorCode.CORRUPTED_DATA, "a rule without min or max");
+      throw EngineException.of(
+          ErrorCode.CORRUPTED_DATA,
+          "a TTL rule lacks the member 'min' or 'max'; the file is damaged");
     }
     return new Times(seconds[0], seconds[1], finished[0]);
   }

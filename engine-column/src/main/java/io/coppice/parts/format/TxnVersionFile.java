@@ -62,7 +62,7 @@ public record TxnVersionFile(List<Line> lines, boolean endsWithLineFeed) {
       for (String line : body.split("\n", -1)) {
         int colon = line.indexOf(": ");
         if (colon < 0 || !WORDS.contains(line.substring(0, colon))) {
-          throw in.broken("lines such as 'creation_tid: (…)' before it");
+          throw in.broken("lines such as 'creation_tid: (…)' up to here");
         }
         lines.add(new Line(line.substring(0, colon), line.substring(colon + 2)));
       }

@@ -39,8 +39,11 @@ public record DetachedName(Optional<String> reason, PartName part, int attempt) 
   private static final String TRY = "_try";
 
   public DetachedName {
-    Check.argument(reason.isEmpty() || REASONS.contains(reason.get()), "reason %s", reason);
-    Check.argument(0 <= attempt, "attempt %d", attempt);
+    Check.argument(
+        reason.isEmpty() || REASONS.contains(reason.get()),
+        "%s is not a known reason for detaching a part",
+        reason);
+    Check.argument(0 <= attempt, "the attempt number %s is negative", attempt);
   }
 
   /** Empty if {@code text} is no such name, in a table of format version 1. */

@@ -64,7 +64,9 @@ public final class FileNames {
         .orElseThrow(
             () ->
                 EngineException.of(
-                    ErrorCode.INCORRECT_FILE_NAME, "'%s' is not an escaped name", escaped));
+                    ErrorCode.INCORRECT_FILE_NAME,
+                    "'%s' is not a valid file or znode name of a database, table or other object: such a name has only letters, digits, _ and escapes such as %%2E",
+                    escaped));
   }
 
   /** As {@link #unescape}, empty if {@code escaped} is not an escaped name. */

@@ -14,7 +14,7 @@ public record MutationName(long number) {
   private static final String SUFFIX = ".txt";
 
   public MutationName {
-    Check.argument(number > 0, "mutation %d", number);
+    Check.argument(number > 0, "the mutation number %s is not positive", number);
   }
 
   /** Empty if {@code text} is no such name. */

@@ -52,8 +52,15 @@ public record PartName(
    */
   public record DayRange(int first, int last) {
     public DayRange {
-      Check.argument(10_000_000 <= first && first <= 99_999_999, "day %d", first);
-      Check.argument(first <= last && last <= 99_999_999, "days %d to %d", first, last);
+      Check.argument(
+          10_000_000 <= first && first <= 99_999_999,
+          "the day %s of a part is not of the form YYYYMMDD",
+          first);
+      Check.argument(
+          first <= last && last <= 99_999_999,
+          "the days %s to %s of a part are out of order or out of range",
+          first,
+          last);
     }
 
     String text() {
@@ -62,13 +69,18 @@ public record PartName(
   }
 
   public PartName {
-    Check.argument(partitionFits(partition), "partition id '%s'", partition);
-    Check.argument(0 <= minBlock && minBlock <= maxBlock, "blocks [%d, %d]", minBlock, maxBlock);
-    Check.argument(0 <= level && level <= MAX_LEVEL, "level %d", level);
-    Check.argument(0 <= mutation, "mutation %d", mutation);
+    Check.argument(partitionFits(partition), "'%s' is not a valid partition id", partition);
+    Check.argument(
+        0 <= minBlock && minBlock <= maxBlock,
+        "the block numbers %s to %s of a part are negative or out of order",
+        minBlock,
+        maxBlock);
+    Check.argument(
+        0 <= level && level <= MAX_LEVEL, "the level %s of a part is out of range", level);
+    Check.argument(0 <= mutation, "the mutation number %s of a part is negative", mutation);
     Check.argument(
         days.isEmpty() || partition.equals(Integer.toString(days.get().first() / 100)),
-        "partition %s of days %s",
+        "the partition %s is not the month of the days %s",
         partition,
         days);
   }

@@ -222,7 +222,7 @@ final class BulkValues {
       if (rowCount != count || index < 0 || index >= keyCount) {
         throw EngineException.of(
             ErrorCode.INCORRECT_DATA,
-            "%s: index %d of %d keys in row %d of %d; the file is damaged",
+            "%s: the dictionary index %s is beyond the %s keys, at row %s of %s; the file is damaged",
             in.name(),
             index,
             keyCount,

@@ -42,7 +42,7 @@ final class TokenIndex extends SkipIndex {
     boolean grams = kind == Kind.NGRAMBF_V1;
     int expected = grams ? 4 : 3;
     if (arguments.size() != expected) {
-      throw bad(name, "needs " + expected + " numbers");
+      throw bad(name, "needs " + expected + " numbers as the arguments of its type");
     }
     int at = grams ? 1 : 0;
     this.gram = grams ? (int) number(name, arguments.get(0), 1, 8) : 0;
@@ -76,7 +76,7 @@ final class TokenIndex extends SkipIndex {
     try {
       return Long.parseUnsignedLong(text);
     } catch (NumberFormatException e) {
-      throw bad(name, "has seed " + text);
+      throw bad(name, "has the seed " + text + ", expected a whole number of 0 or more");
     }
   }
 

@@ -106,8 +106,7 @@ public abstract class StateLayout {
     if (end < to) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "a state of an aggregate function ends %d bytes before its text does; the text"
-              + " is not a single state",
+          "the value is not a single state of an aggregate function: %s bytes are left after the state",
           to - end);
     }
   }
@@ -139,8 +138,7 @@ public abstract class StateLayout {
       if (count > end - at) {
         throw EngineException.of(
             ErrorCode.CANNOT_READ_ALL_DATA,
-            "a state of an aggregate function: %d bytes more are expected, there are %d; the"
-                + " state is cut short",
+            "a state of an aggregate function is cut short: expected %s more bytes, found %s",
             count,
             end - at);
       }

@@ -178,7 +178,7 @@ public abstract class Source implements AutoCloseable {
     if (count < 0 || count > most) {
       throw EngineException.of(
           ErrorCode.TOO_LARGE_ARRAY_SIZE,
-          "%s: %s %s, at most %d can be read at once",
+          "%s: found %s %s, but at most %s can be read at once; the data is damaged, or the block is too large",
           place(),
           Long.toUnsignedString(count),
           what,

@@ -252,7 +252,7 @@ record PostingList(int flags, int rowCount, int[] embedded, List<Block> blocks) 
   private static EngineException damaged(TextIndexReader.Files files, Block at, String expected) {
     return EngineException.of(
         ErrorCode.CORRUPTED_DATA,
-        "%s: the posting list at %d does not have %s, as the dictionary says",
+        "%s: the posting list at %d does not have %s, as the dictionary says; the text index is damaged",
         files.postingsName(),
         at.offset,
         expected);

@@ -205,7 +205,7 @@ public final class TextIndexReader {
         if (blockOf(token) != number || Arrays.compareUnsigned(before, token) >= 0) {
           throw EngineException.of(
               ErrorCode.CORRUPTED_DATA,
-              "%s: token %d of block %d is out of order",
+              "%s: token %d of block %d is out of order; the text index is damaged",
               in.name(),
               block.place(),
               number);

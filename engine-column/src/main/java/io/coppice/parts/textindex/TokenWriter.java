@@ -27,7 +27,8 @@ final class TokenWriter {
   TokenRun.Rows begin(TokenRun run) {
     if (begun && !block.precedes(run.text, run.from, run.to)) {
       throw new EngineException(
-          ErrorCode.CORRUPTED_DATA, "the tokens of a text index that is merged are out of order");
+          ErrorCode.CORRUPTED_DATA,
+          "a text index that is being merged is damaged: its tokens are out of order");
     }
     begun = true;
     if (block.count() == 0) {

@@ -44,7 +44,7 @@ public final class ZooKeeperData {
     if (new FileSnap(data.resolve(VERSION_DIRECTORY).toFile()).deserialize(source, sessions) < 0) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "%s holds no snapshot of a ZooKeeper",
+          "%s holds no valid ZooKeeper snapshot; name ZooKeeper's dataDir",
           data.resolve(VERSION_DIRECTORY));
     }
     try (Stream<Path> files = Files.list(logs.resolve(VERSION_DIRECTORY))) {

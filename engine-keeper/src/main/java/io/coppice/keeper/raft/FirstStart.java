@@ -65,7 +65,7 @@ final class FirstStart {
       if (!text.matches()) {
         throw EngineException.of(
             ErrorCode.UNKNOWN_FORMAT_VERSION,
-            "%s is damaged, or a newer release wrote it: expected version 1",
+            "%s is damaged, or a newer release wrote it: expected version 1; use that release, or replace this member (coppice keeper replace)",
             disk.describe(PATH));
       }
       firstIndex = OptionalLong.of(Long.parseLong(text.group(1)));

@@ -32,7 +32,7 @@ public record MemberFile(int id, List<Integer> initialVoters) {
     if (!text.matches()) {
       throw EngineException.of(
           ErrorCode.UNKNOWN_FORMAT_VERSION,
-          "%s is damaged, or a newer release wrote it: expected a member file of version 1",
+          "%s is damaged, or a newer release wrote it: expected a member file of version 1. Use that release, or replace this member (coppice keeper replace), or restore its directory from a copy if it runs alone",
           disk.describe(PATH));
     }
     return Optional.of(

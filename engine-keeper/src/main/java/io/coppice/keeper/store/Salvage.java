@@ -30,7 +30,9 @@ public final class Salvage {
       LogContents log = LogContents.read(disk);
       if (log.isAbsent()) {
         throw EngineException.of(
-            ErrorCode.BAD_ARGUMENTS, "%s has no changelog of a keeper", disk.describe(""));
+            ErrorCode.BAD_ARGUMENTS,
+            "%s has no changelog, so it is not the directory of a keeper that has run",
+            disk.describe(""));
       }
       log.requireWhole();
       directories.add(

@@ -131,12 +131,12 @@ class ParquetTest {
     Files.writeString(file, "a,b\n1,2\nPAR1PAR1");
     refuses(
         ErrorCode.CANNOT_EXTRACT_TABLE_STRUCTURE,
-        "is not a Parquet file, or is damaged: a footer of",
+        "is not a Parquet file, or is damaged: its footer claims",
         "SELECT * FROM file('" + file + "')");
     Files.write(file, new byte[0]);
     refuses(
         ErrorCode.INCORRECT_DATA,
-        "it has 0 bytes",
+        "it has only 0 bytes",
         "SELECT * FROM file('" + file + "', Parquet, 'a Int8')");
   }
 
