@@ -86,7 +86,11 @@ public record Call(
           ErrorCode.NUMBER_OF_ARGUMENTS_DOESNT_MATCH,
           "function %s takes %s, got %d",
           name,
-          min == max ? min + " argument(s)" : min + " to " + max + " arguments",
+          min == max
+              ? min + " argument(s)"
+              : max == Integer.MAX_VALUE
+                  ? min + " or more arguments"
+                  : min + " to " + max + " arguments",
           count());
     }
   }

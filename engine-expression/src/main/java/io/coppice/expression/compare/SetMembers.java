@@ -174,7 +174,10 @@ public final class SetMembers {
     List<DataType> wanted = to.children();
     if (given.size() != wanted.size()) {
       throw EngineException.of(
-          ErrorCode.TYPE_MISMATCH, "cannot convert %s to %s", from.text(), to.text());
+          ErrorCode.TYPE_MISMATCH,
+          "IN: cannot convert %s to %s, because the tuples have different numbers of elements",
+          from.text(),
+          to.text());
     }
     List<List<Object>> all = List.of(List.of());
     for (int i = 0; i < given.size(); i++) {

@@ -111,7 +111,7 @@ final class TextNumberComparison {
       if (type.isFloat() && !begun) {
         throw EngineException.of(
             ErrorCode.CANNOT_PARSE_NUMBER,
-            "%s: '%s' does not begin as a %s does",
+            "%s: the string '%s' is compared with a %s, but is not a number",
             call.name(),
             text,
             type.text());
@@ -128,7 +128,7 @@ final class TextNumberComparison {
   private static EngineException mismatch(String text, DataType type, Call call) {
     return EngineException.of(
         ErrorCode.TYPE_MISMATCH,
-        "%s: cannot convert string '%s' to type %s; write it as such a number",
+        "%s: cannot convert string '%s' to type %s; compare with a number of that type",
         call.name(),
         text,
         type.text());

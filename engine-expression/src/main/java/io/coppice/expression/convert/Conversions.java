@@ -347,7 +347,10 @@ public final class Conversions {
     }
     if (a.elements().size() != b.elements().size()) {
       throw EngineException.of(
-          ErrorCode.TYPE_MISMATCH, "cannot convert %s to %s", a.text(), b.text());
+          ErrorCode.TYPE_MISMATCH,
+          "cannot convert %s to %s, because the tuples have different numbers of elements",
+          a.text(),
+          b.text());
     }
     List<Values> elements = new ArrayList<>();
     for (int i = 0; i < a.elements().size(); i++) {

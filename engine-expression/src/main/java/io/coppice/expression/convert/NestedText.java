@@ -46,7 +46,7 @@ final class NestedText {
       if (!in.text.atEnd()) {
         throw EngineException.of(
             ErrorCode.UNEXPECTED_DATA_AFTER_PARSED_VALUE,
-            "%s: text after the value of %s at byte %d",
+            "%s: unexpected text after the value of %s, at byte %s of the string",
             call.name(),
             type.text(),
             in.text.position - in.from);

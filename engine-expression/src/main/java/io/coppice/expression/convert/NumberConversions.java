@@ -121,7 +121,7 @@ public final class NumberConversions {
           }
           throw EngineException.of(
               ErrorCode.CANNOT_CONVERT_TYPE,
-              "unexpected inf or nan to integer conversion to %s",
+              "cannot convert inf or nan to the integer type %s; replace such values with ifNotFinite",
               to.text());
         }
         out[i] =

@@ -272,7 +272,10 @@ public final class TimeConversions {
     }
     if (from.isDecimal() && !to.isDateTime64()) {
       throw EngineException.of(
-          ErrorCode.ILLEGAL_COLUMN, "%s does not take %s", call.name(), from.text());
+          ErrorCode.ILLEGAL_COLUMN,
+          "function %s does not take %s; convert the argument to an integer",
+          call.name(),
+          from.text());
     }
     Values numbers = Choices.zerosUnderNull(values);
     if (to instanceof DateTime64Type time && !(from.isIntegerOrBool() && !Types.big(from))) {

@@ -116,7 +116,10 @@ public final class ValueLoss {
       int at = byName ? names.indexOf(element.name()) : i;
       if (at < 0 || at >= names.size()) {
         throw EngineException.of(
-            ErrorCode.TYPE_MISMATCH, "%s lacks the element %s", to.text(), from.elementName(i));
+            ErrorCode.TYPE_MISMATCH,
+            "%s lacks the element %s, so the conversion would lose its values",
+            to.text(),
+            from.elementName(i));
       }
       refuse(values.elements.get(i), element.type(), to.elements().get(at).type());
     }

@@ -99,7 +99,10 @@ final class SpilledKeys {
     ByteReader reader = new ByteReader(bytes, "the temporary file of a set");
     if (reader.u32() != checksum(bytes, 0, bytes.length)) {
       throw EngineException.of(
-          ErrorCode.CHECKSUM_DOESNT_MATCH, "%s is damaged at %d", reader.name(), offset);
+          ErrorCode.CHECKSUM_DOESNT_MATCH,
+          "%s is damaged at offset %s; check the disk, and run the query again",
+          reader.name(),
+          offset);
     }
     return reader;
   }

@@ -173,7 +173,7 @@ public final class AggregateFunctions {
                   () ->
                       EngineException.of(
                           ErrorCode.BAD_ARGUMENTS,
-                          "the parameter %s must be a number or a string",
+                          "the parameter %s of an aggregate function must be a number or a string",
                           written.text())));
     }
     return withParameters(function.substring(0, bracket), parameters, List.of(type.inner()));

@@ -30,7 +30,10 @@ final class BaseFunctions {
     List<Number> parameters() {
       if (!given.stream().allMatch(Number.class::isInstance)) {
         throw EngineException.of(
-            ErrorCode.BAD_ARGUMENTS, "%s: parameters %s, expected numbers", name, given);
+            ErrorCode.BAD_ARGUMENTS,
+            "aggregate function %s has the parameters %s, expected numbers",
+            name,
+            given);
       }
       return given.stream().map(Number.class::cast).toList();
     }
@@ -440,7 +443,7 @@ final class BaseFunctions {
     if (parameters.size() > 1 || parameters.get(0).longValue() <= 0) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "%s: parameters %s, expected one whole number above 0",
+          "aggregate function %s has the parameters %s, expected one whole number above 0",
           name,
           parameters);
     }
@@ -460,7 +463,10 @@ final class BaseFunctions {
     int precision = parameters.isEmpty() ? 17 : parameters.get(0).intValue();
     if (precision < 12 || precision > 20) {
       throw EngineException.of(
-          ErrorCode.ARGUMENT_OUT_OF_BOUND, "%s: precision %d, expected 12 to 20", name, precision);
+          ErrorCode.ARGUMENT_OUT_OF_BOUND,
+          "aggregate function %s has the precision %s, expected 12 to 20",
+          name,
+          precision);
     }
     boolean small = name.equals("uniqCombined");
     int hashBits = !small ? 64 : types.size() > 1 ? 32 : StateLayout.combinedBits(types.get(0));
@@ -478,7 +484,7 @@ final class BaseFunctions {
     if (parameters.size() > 1 || most < 0 || most > 100) {
       throw EngineException.of(
           ErrorCode.ARGUMENT_OUT_OF_BOUND,
-          "%s: parameters %s, expected 0 to 100",
+          "aggregate function %s has the parameters %s, expected 0 to 100",
           name,
           parameters);
     }

@@ -266,7 +266,9 @@ final class Events extends BlockAggregator {
   private long setOfStep(int step) {
     if (step > conditionCount) {
       throw EngineException.of(
-          ErrorCode.INCORRECT_DATA, "a state of windowFunnel is damaged: it has the step %d", step);
+          ErrorCode.INCORRECT_DATA,
+          "a state of windowFunnel is damaged: it refers to condition %s, which the function does not have",
+          step);
     }
     return 1L << step >>> 1;
   }

@@ -146,7 +146,7 @@ final class KeyedFolds extends Aggregator {
         if (arrays[i].length(row) != count) {
           throw EngineException.of(
               ErrorCode.BAD_ARGUMENTS,
-              "an array of %d keys comes with an array of %d values; both must have the same size",
+              "an aggregate function such as sumMap got an array of %s keys and an array of %s values; both must have the same size",
               count,
               arrays[i].length(row));
         }

@@ -111,7 +111,7 @@ final class QuantileFunctions {
     if (!(parameters.get(0) > 1e-6 && parameters.get(0) < 1)) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "%s: accuracy %s, expected more than 0.000001 and less than 1",
+          "aggregate function %s has the accuracy %s, expected more than 0.000001 and less than 1",
           name,
           parameters.get(0));
     }
@@ -123,13 +123,16 @@ final class QuantileFunctions {
     if (wanted.size() > 1 && !name.startsWith("quantiles")) {
       throw EngineException.of(
           ErrorCode.NUMBER_OF_ARGUMENTS_DOESNT_MATCH,
-          "aggregate function %s has %d levels, expected one",
+          "aggregate function %s has %s levels, expected one; for several levels, use its form that begins with quantiles",
           name,
           wanted.size());
     }
     if (wanted.stream().anyMatch(level -> !(level >= 0 && level <= 1))) {
       throw EngineException.of(
-          ErrorCode.PARAMETER_OUT_OF_BOUND, "%s: levels %s, expected 0 to 1", name, wanted);
+          ErrorCode.PARAMETER_OUT_OF_BOUND,
+          "aggregate function %s has the levels %s, expected 0 to 1",
+          name,
+          wanted);
     }
     return wanted;
   }

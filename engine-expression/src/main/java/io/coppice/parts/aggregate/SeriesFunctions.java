@@ -176,7 +176,7 @@ final class SeriesFunctions {
   private static EngineException badParameters(Call call, String expected) {
     return EngineException.of(
         ErrorCode.BAD_ARGUMENTS,
-        "%s: parameters %s, expected %s",
+        "aggregate function %s has the parameters %s, expected %s",
         call.name(),
         call.given(),
         expected);
@@ -190,7 +190,7 @@ final class SeriesFunctions {
     if (!(call.given().get(place) instanceof Number number)
         || number.longValue() <= 0
         || number.doubleValue() % 1 != 0) {
-      throw badParameters(call, "a whole number above 0 at place " + (place + 1));
+      throw badParameters(call, "a whole number above 0 as parameter " + (place + 1));
     }
     return number.longValue();
   }
@@ -222,11 +222,14 @@ final class SeriesFunctions {
                 : wanted * Math.min(MAX_FREQUENT + 1L, count(call, 1, 3));
     if (capacity > MAX_FREQUENT) {
       throw EngineException.of(
-          ErrorCode.ARGUMENT_OUT_OF_BOUND, "%s keeps at most %d values", name, MAX_FREQUENT);
+          ErrorCode.ARGUMENT_OUT_OF_BOUND,
+          "%s keeps at most %s values; lower its parameters",
+          name,
+          MAX_FREQUENT);
     }
     List<?> more = call.given().stream().skip(2).toList();
     if (!more.isEmpty() && !more.equals(List.of("counts"))) {
-      throw badParameters(call, "'counts' as the third and last");
+      throw badParameters(call, "'counts' as the third and last parameter");
     }
     boolean counts = approximate || !more.isEmpty();
     TypePredicates.requireSerializable(types.get(0));

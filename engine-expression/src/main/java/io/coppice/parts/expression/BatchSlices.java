@@ -52,7 +52,7 @@ final class BatchSlices {
         try {
           to.accept(expression.column(new TypedExpression.Batch(slice, memory)), first);
         } catch (EngineException e) {
-          throw first == 0 ? e : e.within("behind row " + first);
+          throw first == 0 ? e : e.within("after row " + first);
         }
         memory.release();
       }

@@ -535,7 +535,7 @@ public final class ExpressionCompiler {
           arrays.size() <= accumulators
               ? ErrorCode.NUMBER_OF_ARGUMENTS_DOESNT_MATCH
               : ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
-          "function %s: lambda %s has %d parameters for %d arrays",
+          "function %s: lambda %s has %s parameters for %s arrays; it needs one parameter for each array",
           name,
           lambda.text(),
           parameters.size(),

@@ -326,7 +326,9 @@ public final class LookupRows {
       point = new BigDecimal(number.replace("inf", "1e99"));
     } catch (NumberFormatException e) {
       throw new EngineException(
-          ErrorCode.CANNOT_PARSE_TEXT, "the point '" + number + "' is not a number", e);
+          ErrorCode.CANNOT_PARSE_TEXT,
+          "the value '" + number + "' to look up in the ranges of a dictionary is not a number",
+          e);
     }
     // Scaling a number such as 1e999999999 would take all memory.
     int digits = point.precision() - point.scale();

@@ -54,7 +54,10 @@ public record Credential(Kind kind, String secret, String salt, Optional<String>
     int digits = kind == Kind.SHA256 ? 64 : kind == Kind.DOUBLE_SHA1 ? 40 : 0;
     if (digits > 0 && !secret.matches("\\p{XDigit}{" + digits + "}")) {
       throw EngineException.of(
-          ErrorCode.BAD_ARGUMENTS, "%s: expected %d hexadecimal digits", kind.written, digits);
+          ErrorCode.BAD_ARGUMENTS,
+          "the password hash for %s is invalid: expected %s hexadecimal digits",
+          kind.written,
+          digits);
     }
   }
 

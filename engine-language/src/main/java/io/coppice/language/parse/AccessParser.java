@@ -212,7 +212,8 @@ final class AccessParser {
     words.expect(revoke ? "FROM" : "TO");
     Members to = words.members();
     if (!revoke && (to.all() || roles.all())) {
-      throw words.error("names before this; only REVOKE takes ALL for users and roles");
+      throw words.error(
+          "names of users or roles instead of the preceding ALL; only REVOKE takes ALL for users and roles");
     }
     onCluster();
     boolean replace = false;

@@ -181,7 +181,7 @@ final class AccessWords {
     if (take("ID (")) {
       String text = string();
       if (!text.matches("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}")) {
-        throw error("a UUID before this");
+        throw error("a UUID in the preceding string");
       }
       expect(")");
       return new Ref.Id(UUID.fromString(text));

@@ -270,7 +270,7 @@ final class ClauseParser {
                 .orElseThrow(() -> words.error("a unit from second to year"))
                 .getValue();
     if (seconds > Integer.MAX_VALUE) {
-      throw words.error("an interval of at most 68 years before this");
+      throw words.error("the preceding interval to be at most 68 years");
     }
     if (words.take("NO LIMITS")) {
       return new Clause.Limits(seconds, randomized, Optional.empty());

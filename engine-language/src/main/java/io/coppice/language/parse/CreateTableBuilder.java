@@ -70,13 +70,15 @@ final class CreateTableBuilder {
     read(tree.tableElement(), tree.tableClause());
     if (tree.FROM() != null) {
       throw SyntaxErrors.error(
-          tree.FROM().getSymbol(), "no FROM together with a column list; ATTACH TABLE name FROM");
+          tree.FROM().getSymbol(),
+          "FROM only in ATTACH TABLE name FROM 'path', without columns or other clauses");
     }
     TableName name = QueryBuilder.tableName(tree.tableName(0));
     Optional<CreateTable.Source> source = source(tree);
     boolean inferred = engine.filter(named -> named.name().equals("Merge")).isPresent();
     if (columns.isEmpty() && source.isEmpty() && !inferred) {
-      throw SyntaxErrors.error(tree.getStop(), "the columns in brackets, or AS and what has them");
+      throw SyntaxErrors.error(
+          tree.getStop(), "the columns in brackets, or AS with a table or a query");
     }
     return new CreateTable(
         tree.ATTACH() != null,
@@ -171,7 +173,8 @@ final class CreateTableBuilder {
               new QueryBuilder(expressions).union(tree.selectUnion()), tree.EMPTY() != null));
     }
     if (tree.tableName().size() > 2 || (tree.tableName().size() == 2 && tree.EMPTY() != null)) {
-      throw SyntaxErrors.error(tree.tableName(1).getStart(), "AS once, and EMPTY with a query");
+      throw SyntaxErrors.error(
+          tree.tableName(1).getStart(), "only one AS, and EMPTY only before AS SELECT");
     }
     return tree.tableName().size() == 2
         ? Optional.of(
@@ -328,11 +331,12 @@ final class CreateTableBuilder {
       boolean ifExists,
       Optional<Alter.Place> place) {
     if (node.getChildCount() == 0) {
-      throw SyntaxErrors.error(node.getStart(), "what is to change of column '" + name + "'");
+      throw SyntaxErrors.error(
+          node.getStart(), "a new type, default or other property of column '" + name + "'");
     }
     StandardForms.require(node.data, "DATA", "SET DATA TYPE");
     if (node.data != null && node.dataType() == null) {
-      throw SyntaxErrors.error(node.getStop(), "a type behind SET DATA TYPE");
+      throw SyntaxErrors.error(node.getStop(), "a type after SET DATA TYPE");
     }
     if (node.dataType() != null
         && node.dataType().getStop().getType() == ClickHouseParser.SET

@@ -159,7 +159,7 @@ final class DictionaryBuilder {
           layout.name().matches("POLYGON.*|REGEXP_TREE")
               ? ErrorCode.NOT_IMPLEMENTED
               : ErrorCode.UNKNOWN_ELEMENT_IN_CONFIG,
-          "the layout %s of a dictionary is not supported",
+          "the layout %s of a dictionary is not supported; use one such as FLAT, HASHED, RANGE_HASHED or IP_TRIE",
           layout.name());
     }
     boolean simple =

@@ -43,7 +43,8 @@ final class JoinBuilder {
     while (!open.isEmpty()) {
       ParserRuleContext node = open.pop();
       if (node instanceof ClickHouseParser.JoinWordContext word && word.NATURAL() != null) {
-        throw UnservedWords.error("NATURAL JOIN in a view, instead of USING", word.getStart());
+        throw UnservedWords.error(
+            "NATURAL JOIN in a view (write JOIN … USING instead)", word.getStart());
       }
       open.addAll(node.getRuleContexts(ParserRuleContext.class));
     }

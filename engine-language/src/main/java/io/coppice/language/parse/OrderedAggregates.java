@@ -177,7 +177,8 @@ final class OrderedAggregates {
     int sorts = 0;
     for (int end = order.size(); end > 0; sorts++) {
       if (sorts == MAX_DIRECTIONS) {
-        throw UnservedWords.error("so many changes of direction in an aggregate function", name);
+        throw UnservedWords.error(
+            "so many changes between ASC and DESC in the ORDER BY of an aggregate function", name);
       }
       int start = end - 1;
       while (start > 0 && order.get(start - 1).descending() == order.get(start).descending()) {

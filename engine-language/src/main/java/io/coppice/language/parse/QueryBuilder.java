@@ -118,7 +118,9 @@ final class QueryBuilder {
     ClickHouseParser.SelectOperandContext ordered = null;
     for (ClickHouseParser.SelectOperandContext node : nodes) {
       if (ordered != null) {
-        throw SyntaxErrors.error(ordered.getStop(), "ORDER BY and LIMIT within the brackets");
+        throw SyntaxErrors.error(
+            ordered.getStop(),
+            "ORDER BY and LIMIT inside the brackets of their query, because another query follows");
       }
       ordered = node.sortedBy() == null && node.limitClause().isEmpty() ? null : node;
       operands.add(operand(node));

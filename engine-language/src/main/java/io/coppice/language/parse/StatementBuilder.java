@@ -705,7 +705,8 @@ final class StatementBuilder {
           .change(name, properties, ifExists, place(node.place()));
     }
     if (node.place() != null) {
-      throw SyntaxErrors.error(node.place().getStart(), "no place; it belongs to a new type");
+      throw SyntaxErrors.error(
+          node.place().getStart(), "FIRST or AFTER only together with a new type");
     }
     if (change instanceof ClickHouseParser.SetDefaultContext value) {
       return value.expression() == null
@@ -716,7 +717,7 @@ final class StatementBuilder {
     if (change instanceof ClickHouseParser.SetNotNullContext notNull) {
       if (!expressions.isStandard()) {
         throw UnservedWords.error(
-            "SET or DROP NOT NULL without standard_sql, instead of the column's new type",
+            "SET or DROP NOT NULL without standard_sql (give the column's new type instead)",
             change.getStart());
       }
       return new Alter.ModifyColumnSetting(

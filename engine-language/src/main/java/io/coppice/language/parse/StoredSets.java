@@ -130,7 +130,8 @@ public final class StoredSets {
       int space = text.indexOf(' ', start + LINE.length());
       if (!text.startsWith(LINE, start) || space < 0 || space > end) {
         throw new EngineException(
-            ErrorCode.CORRUPTED_DATA, "the sets behind the commands of a mutation are damaged");
+            ErrorCode.CORRUPTED_DATA,
+            "a stored mutation is damaged: the results of its subqueries cannot be read");
       }
       sets.put(text.substring(start + LINE.length(), space), new Members(text, space + 1, end));
       start = end;

@@ -381,13 +381,13 @@ final class TreeBuilder {
         return FunctionCall.operator("arrayElement", left, inside.get(0));
       }
       if (!(left instanceof Identifier word && word.name().equalsIgnoreCase("ARRAY"))) {
-        throw SyntaxErrors.error(element.getStop(), "one index before it");
+        throw SyntaxErrors.error(element.getStop(), "exactly one index in the square brackets");
       }
       return new FunctionCall("array", List.of(), inside, true);
     }
     if (node instanceof ClickHouseParser.SliceValueContext slice) {
       if (!standard) {
-        throw SyntaxErrors.error(slice.getStop(), "one index before it");
+        throw SyntaxErrors.error(slice.getStop(), "exactly one index in the square brackets");
       }
       return StandardNodes.operator(
           "[:]",
@@ -767,7 +767,7 @@ final class TreeBuilder {
         applied.add(applied(apply));
       } else if (modifier instanceof ClickHouseParser.ReplaceColumnsContext replace) {
         if (!applied.isEmpty()) {
-          throw UnservedWords.error("REPLACE behind APPLY", replace.getStart());
+          throw UnservedWords.error("REPLACE after APPLY", replace.getStart());
         }
         for (int i = 0; i < replace.expression().size(); i++) {
           replaced.add(new Aliased(logical(replace.expression(i)), name(replace.identifier(i))));
@@ -796,7 +796,8 @@ final class TreeBuilder {
             || function instanceof Identifier name && name.parts().size() == 1
             || function instanceof FunctionCall call && !call.operator();
     if (!fits) {
-      throw SyntaxErrors.error(node.getStop(), "a function or a lambda of one name behind APPLY");
+      throw SyntaxErrors.error(
+          node.getStop(), "a function, or a lambda with one parameter, after APPLY");
     }
     return function;
   }
@@ -1075,7 +1076,7 @@ final class TreeBuilder {
   /** The text a node was made from, as written. */
   String source(ParserRuleContext node) {
     if (hasPlaceholder(node)) {
-      throw SyntaxErrors.error(node.getStart(), "no parameter");
+      throw SyntaxErrors.error(node.getStart(), "text without a query parameter in this place");
     }
     int start = node.getStart().getStartIndex();
     int from = singleChars ? start : text.offsetByCodePoints(0, start);

@@ -335,7 +335,7 @@ final class TypeParser {
     if (size > MAX_FIXED_STRING) {
       throw EngineException.of(
           ErrorCode.ARGUMENT_OUT_OF_BOUND,
-          "FixedString(%s): at most %d bytes",
+          "FixedString(%s): the size may be at most %s bytes",
           written,
           MAX_FIXED_STRING);
     }
@@ -536,7 +536,7 @@ final class TypeParser {
   private static EngineException outOfEnum(String family, String name, long value) {
     return EngineException.of(
         ErrorCode.ARGUMENT_OUT_OF_BOUND,
-        "%s: number %d of '%s' is out of its range",
+        "%s: the number %s of element '%s' does not fit the type; Enum8 holds -128 to 127, and Enum16 -32768 to 32767",
         family,
         value,
         shortened(name));

@@ -57,14 +57,14 @@ final class UpsertBuilder {
       ClickHouseParser.OnConflictContext conflict) {
     StandardForms.require(node.ignore, "IGNORE", "REPLACE or IGNORE");
     if (node.OR() != null && conflict != null) {
-      throw SyntaxErrors.error(conflict.getStart(), "no ON CONFLICT behind INSERT OR");
+      throw SyntaxErrors.error(conflict.getStart(), "no ON CONFLICT after INSERT OR");
     } else if (node.tableName() == null) {
       throw UnservedWords.error("an upsert into a table function", node.getStart());
     } else if (node.INFILE() != null
         || node.formatName() != null
         || (rows.isEmpty() && node.selectUnion() == null)) {
       throw UnservedWords.error(
-          "an upsert of data in a format, instead of VALUES or a query", node.getStart());
+          "an upsert of data in a format (use VALUES or a query instead)", node.getStart());
     }
     List<String> columns = columns(node.insertColumns());
     When matched;
@@ -135,7 +135,8 @@ final class UpsertBuilder {
       if (cases.stream()
           .anyMatch(one -> one.match() == next.match() && one.condition().isEmpty())) {
         throw SyntaxErrors.error(
-            written.getStart(), "no WHEN behind one of the same kind without a condition");
+            written.getStart(),
+            "no further WHEN of this kind, because an earlier one without a condition takes all its rows");
       }
       cases.add(next);
     }

@@ -26,7 +26,7 @@ final class WindowBuilder {
       return call;
     }
     if (!(call instanceof Expression.FunctionCall function)) {
-      throw SyntaxErrors.error(node.getStart(), "a window function before it");
+      throw SyntaxErrors.error(node.getStart(), "a window function before OVER");
     }
     return new Expression.Over(
         function,

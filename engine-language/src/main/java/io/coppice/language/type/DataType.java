@@ -338,8 +338,15 @@ public sealed interface DataType
   /** {@code Decimal(P, S)}: an integer of 4, 8, 16 or 32 bytes, times 10^-scale. */
   record DecimalType(int precision, int scale) implements DataType {
     public DecimalType {
-      Check.argument(1 <= precision && precision <= 76, "precision %d of a Decimal", precision);
-      Check.argument(0 <= scale && scale <= precision, "scale %d of Decimal(%d)", scale, precision);
+      Check.argument(
+          1 <= precision && precision <= 76,
+          "the precision of a Decimal is %s, expected 1 to 76",
+          precision);
+      Check.argument(
+          0 <= scale && scale <= precision,
+          "the scale of a Decimal is %s, expected 0 to its precision %s",
+          scale,
+          precision);
     }
 
     @Override
@@ -361,7 +368,8 @@ public sealed interface DataType
   /** {@code FixedString(N)}: N bytes, padded with zero bytes. */
   record FixedStringType(int sizeBytes) implements DataType {
     public FixedStringType {
-      Check.argument(sizeBytes > 0, "FixedString(%d)", sizeBytes);
+      Check.argument(
+          sizeBytes > 0, "the size of a FixedString is %s, expected 1 or more", sizeBytes);
     }
 
     @Override
@@ -407,7 +415,8 @@ public sealed interface DataType
     public static final String NO_ZONE = "Etc/GMT-0";
 
     public DateTime64Type {
-      Check.argument(0 <= scale && scale <= 9, "scale %d of a DateTime64", scale);
+      Check.argument(
+          0 <= scale && scale <= 9, "the scale of a DateTime64 is %s, expected 0 to 9", scale);
     }
 
     /** The type of {@code TIMESTAMP(scale) WITHOUT TIME ZONE}. */
@@ -437,7 +446,8 @@ public sealed interface DataType
   /** {@code Time64(scale)}: Int64 ticks of 10^-scale seconds. */
   record Time64Type(int scale) implements DataType {
     public Time64Type {
-      Check.argument(0 <= scale && scale <= 9, "scale %d of a Time64", scale);
+      Check.argument(
+          0 <= scale && scale <= 9, "the scale of a Time64 is %s, expected 0 to 9", scale);
     }
 
     @Override
@@ -462,7 +472,10 @@ public sealed interface DataType
     public record Entry(String name, int value) {}
 
     public EnumType {
-      Check.argument(widthBytes == 1 || widthBytes == 2, "Enum of %d bytes", widthBytes);
+      Check.argument(
+          widthBytes == 1 || widthBytes == 2,
+          "the width of an Enum is %s bytes, expected 1 or 2",
+          widthBytes);
       entries =
           entries.stream()
               .sorted(Comparator.comparingInt(Entry::value))
@@ -852,7 +865,7 @@ public sealed interface DataType
               .toList();
       Check.argument(
           !members.isEmpty() && members.size() <= MOST_MEMBERS,
-          "a Variant of %d types",
+          "a Variant cannot have %s types",
           members.size());
     }
 
@@ -889,7 +902,8 @@ public sealed interface DataType
     public static final int MOST_TYPES = 254;
 
     public DynamicType {
-      Check.argument(0 <= maxTypes && maxTypes <= MOST_TYPES, "max_types %d", maxTypes);
+      Check.argument(
+          0 <= maxTypes && maxTypes <= MOST_TYPES, "max_types = %s is out of range", maxTypes);
     }
 
     /** {@code Dynamic} without parameters. */
@@ -931,9 +945,14 @@ public sealed interface DataType
     public static final int MOST_PATHS = 10_000;
 
     public JsonType {
-      Check.argument(0 <= maxPaths && maxPaths <= MOST_PATHS, "max_dynamic_paths %d", maxPaths);
       Check.argument(
-          0 <= maxTypes && maxTypes <= DynamicType.MOST_TYPES, "max_dynamic_types %d", maxTypes);
+          0 <= maxPaths && maxPaths <= MOST_PATHS,
+          "max_dynamic_paths = %s is out of range",
+          maxPaths);
+      Check.argument(
+          0 <= maxTypes && maxTypes <= DynamicType.MOST_TYPES,
+          "max_dynamic_types = %s is out of range",
+          maxTypes);
       typedPaths =
           typedPaths.stream()
               .sorted(Comparator.comparing(TypedPath::path, ByteText::compare))

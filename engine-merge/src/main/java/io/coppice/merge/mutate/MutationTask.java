@@ -414,7 +414,10 @@ public final class MutationTask implements AutoCloseable {
   private void requireGoing() {
     if (cancelled) {
       throw EngineException.of(
-          ErrorCode.ABORTED, "table %s: mutation to %s was cancelled", table.name(), directory);
+          ErrorCode.ABORTED,
+          "table %s: the mutation that was writing %s was cancelled",
+          table.name(),
+          directory);
     }
   }
 

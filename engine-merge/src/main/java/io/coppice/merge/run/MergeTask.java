@@ -293,7 +293,10 @@ public final class MergeTask implements AutoCloseable {
   private void requireNotCancelled() {
     if (cancelled) {
       throw EngineException.of(
-          ErrorCode.ABORTED, "table %s: merge to %s was cancelled", table.name(), directory);
+          ErrorCode.ABORTED,
+          "table %s: the merge that was writing %s was cancelled",
+          table.name(),
+          directory);
     }
   }
 

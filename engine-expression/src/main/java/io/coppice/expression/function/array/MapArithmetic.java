@@ -184,7 +184,7 @@ public final class MapArithmetic {
             if (most > least && (size <= 0 || size > 1 << 30)) {
               throw EngineException.of(
                   ErrorCode.TOO_LARGE_ARRAY_SIZE,
-                  "function mapPopulateSeries: the keys are too far apart");
+                  "function mapPopulateSeries: the keys are too far apart; the result may have at most 2^30 entries");
             }
             firsts[row] = least ^ flip;
             offsets[row + 1] = ValueSizes.elementCount(offsets[row] + size);

@@ -112,7 +112,7 @@ public final class TransformFunctions {
     if (from.size() != to.size()) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "function transform: the arrays have %d and %d elements",
+          "function transform: the arrays have %s and %s elements, but must have the same size",
           from.size(),
           to.size());
     }

@@ -59,7 +59,8 @@ public final class TupleFunctions {
           if (LambdaFunctions.element(call, 0) != PlainType.STRING
               || ((Values.Lists) call.constant(0)).length(0) != call.count() - 1) {
             throw EngineException.of(
-                ErrorCode.BAD_ARGUMENTS, "function nested takes a name for each array");
+                ErrorCode.BAD_ARGUMENTS,
+                "function nested: its first argument must be an array of strings, with one name for each further argument");
           }
           Values names = ((Values.Lists) call.constant(0)).packed(1).elements;
           List<Element> elements =

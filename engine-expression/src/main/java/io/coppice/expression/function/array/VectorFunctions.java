@@ -338,7 +338,7 @@ public final class VectorFunctions {
                 if (length != yEnds[(row & yMask) + 1] - yFrom) {
                   throw EngineException.of(
                       ErrorCode.SIZES_OF_ARRAYS_DONT_MATCH,
-                      "function %s: the arrays have %d and %d elements",
+                      "function %s: the arrays have %s and %s elements, but must have the same size",
                       call.name(),
                       length,
                       second.length(row & yMask));

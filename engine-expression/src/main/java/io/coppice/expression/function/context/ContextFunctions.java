@@ -203,7 +203,9 @@ public final class ContextFunctions {
     long scale = call.count() == 0 ? 3 : call.constantLong(0);
     if (scale < 0 || scale > 9) {
       throw EngineException.of(
-          ErrorCode.ARGUMENT_OUT_OF_BOUND, "function now64: scale %d, expected 0 to 9", scale);
+          ErrorCode.ARGUMENT_OUT_OF_BOUND,
+          "function now64: the scale is %s, expected 0 to 9",
+          scale);
     }
     Optional<String> zone = zone(call, 1);
     long ticks = millis(call);

@@ -63,7 +63,7 @@ public final class StateFunctions {
                   () ->
                       EngineException.of(
                           ErrorCode.BAD_ARGUMENTS,
-                          "the parameter %s must be a number or a string",
+                          "the parameter %s of an aggregate function must be a number or a string",
                           parameter.text())));
     }
     List<DataType> types =

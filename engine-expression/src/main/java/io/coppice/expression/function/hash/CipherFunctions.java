@@ -120,7 +120,7 @@ public final class CipherFunctions {
                     if (key.length != keyBytes || !fits) {
                       throw EngineException.of(
                           ErrorCode.BAD_ARGUMENTS,
-                          "function %s: a key of %d bytes and an IV of %d do not fit %s",
+                          "function %s: a key of %d bytes and an IV of %s bytes do not fit %s; the key must have the bits that the mode names, gcm needs an IV, ecb takes none, and the other modes take one of 16 bytes",
                           call.name(),
                           key.length,
                           vector.length,

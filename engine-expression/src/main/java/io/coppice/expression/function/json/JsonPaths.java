@@ -111,7 +111,7 @@ public final class JsonPaths {
       if (!path.startsWith("$") || !step.region(at, path.length()).lookingAt()) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
-            "function %s: cannot read the JSONPath '%s'",
+            "function %s: cannot read the JSONPath '%s'; expected a path such as $.a[0].b or $.a[*]",
             call.name(),
             path);
       }

@@ -94,7 +94,7 @@ public final class LookupFunctions {
                 () ->
                     EngineException.of(
                         ErrorCode.NOT_IMPLEMENTED,
-                        "function %s can only run in a query of an engine that has %s",
+                        "function %s cannot look up %s here, because no dictionaries or tables are available; use it in a SQL query",
                         name,
                         first.text()));
     String table = first instanceof Expression.Identifier named ? named.name() : text(first);
@@ -340,7 +340,7 @@ public final class LookupFunctions {
       if (tuple.elements().size() != shape.keyCount()) {
         throw EngineException.of(
             ErrorCode.TYPE_MISMATCH,
-            "the key of %s has %d elements, found %s",
+            "the key of %s has %s elements, but the given key has type %s",
             shape.name(),
             shape.keyCount(),
             first.text());

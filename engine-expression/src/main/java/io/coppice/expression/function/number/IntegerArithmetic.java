@@ -100,7 +100,9 @@ final class IntegerArithmetic {
   private static long kept(long by, int bits, boolean signed) {
     if (signed && by < 0) {
       throw EngineException.of(
-          ErrorCode.ARGUMENT_OUT_OF_BOUND, "shift by %d bits, expected 0 or more", by);
+          ErrorCode.ARGUMENT_OUT_OF_BOUND,
+          "a bit shift by %s bits is invalid, expected 0 or more",
+          by);
     }
     return -Bits.lessUnsigned(by, bits);
   }
@@ -152,11 +154,11 @@ final class IntegerArithmetic {
   private static long size(long x, long other, boolean unsigned) {
     if (x == 0 || other == 0) {
       throw EngineException.of(
-          ErrorCode.ILLEGAL_DIVISION, "greatest common divisor with zero, which is not defined");
+          ErrorCode.ILLEGAL_DIVISION, "gcd and lcm are not defined for an argument that is zero");
     }
     if (!unsigned && x == Long.MIN_VALUE) {
       throw EngineException.of(
-          ErrorCode.DECIMAL_OVERFLOW, "intermediate result overflow of gcd or lcm");
+          ErrorCode.DECIMAL_OVERFLOW, "gcd and lcm overflow for the smallest value of Int64");
     }
     return unsigned ? x : Bits.abs(x);
   }
@@ -212,7 +214,9 @@ final class IntegerArithmetic {
     }
     throw EngineException.of(
         ErrorCode.ILLEGAL_DIVISION,
-        over ? "division of the minimum signed number by minus one" : "division by zero");
+        over
+            ? "division of the minimum signed number by minus one overflows; use a wider type"
+            : "division by zero");
   }
 
   /** The number that is added to a negative remainder. */
@@ -289,7 +293,9 @@ final class IntegerArithmetic {
       Operation operation, BigInteger value, BigInteger by, DataType type) {
     if (by.signum() < 0) {
       throw EngineException.of(
-          ErrorCode.ARGUMENT_OUT_OF_BOUND, "shift by %s bits, expected 0 or more", by);
+          ErrorCode.ARGUMENT_OUT_OF_BOUND,
+          "a bit shift by %s bits is invalid, expected 0 or more",
+          by);
     }
     if (by.bitLength() > 30 || by.intValue() >= type.widthBytes() * 8) {
       return BigInteger.ZERO;

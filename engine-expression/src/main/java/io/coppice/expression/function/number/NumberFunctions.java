@@ -313,7 +313,7 @@ public final class NumberFunctions {
     if (scale < 0 || scale > 76) {
       throw EngineException.of(
           ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
-          "function %s: scale %d, expected 0 to 76",
+          "function %s: the scale is %s, expected 0 to 76",
           call.name(),
           scale);
     }

@@ -70,7 +70,10 @@ public final class RoundingFunctions {
     long digits = call.count() == 2 ? call.constantLong(1) : 0;
     if (digits > 100 || digits < -100) {
       throw EngineException.of(
-          ErrorCode.ARGUMENT_OUT_OF_BOUND, "%s: cannot round to %d digits", call.name(), digits);
+          ErrorCode.ARGUMENT_OUT_OF_BOUND,
+          "%s: cannot round to %s digits, expected -100 to 100",
+          call.name(),
+          digits);
     }
     if (type.isFloat()) {
       return new Resolved(type, floats(mode, (int) digits, type), MonotonicityRule.INCREASING);

@@ -153,11 +153,14 @@ public final class ConcatFunctions {
           numbered = true;
         } else {
           throw EngineException.of(
-              ErrorCode.BAD_ARGUMENTS, "format: '{%s}' is not an argument number", inside);
+              ErrorCode.BAD_ARGUMENTS,
+              "function format: '{%s}' in the pattern is not an argument number; write {} or {0}",
+              inside);
         }
         if (numbered && next > 0) {
           throw EngineException.of(
-              ErrorCode.BAD_ARGUMENTS, "format: '{}' and numbers cannot be mixed");
+              ErrorCode.BAD_ARGUMENTS,
+              "function format: the pattern mixes {} with numbered fields such as {0}; use only one kind");
         }
         if (index + 1 >= call.count()) {
           throw EngineException.of(

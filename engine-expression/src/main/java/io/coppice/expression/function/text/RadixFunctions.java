@@ -131,7 +131,9 @@ public final class RadixFunctions {
           } catch (IllegalArgumentException e) {
             if (!lenient) {
               throw new EngineException(
-                  ErrorCode.INCORRECT_DATA, "this is not Base" + base + ": " + e.getMessage(), e);
+                  ErrorCode.INCORRECT_DATA,
+                  "the string to decode is not Base" + base + ": " + e.getMessage(),
+                  e);
             }
           }
         });
@@ -141,7 +143,7 @@ public final class RadixFunctions {
     if (sizeBytes > most) {
       throw EngineException.of(
           ErrorCode.TOO_LARGE_STRING_SIZE,
-          "Base58 is for values of up to %d bytes",
+          "the value is too long for Base58, which takes up to %s bytes",
           MAX_BASE58_BYTES);
     }
   }

@@ -325,7 +325,7 @@ public final class StringFunctions {
                     || times * strings.length(row) > MAX_REPEATED) {
                   throw EngineException.of(
                       ErrorCode.TOO_LARGE_STRING_SIZE,
-                      "function repeat: the count %s is too large",
+                      "function repeat: the count %s is too large; the limits are 1000000 repetitions and 256 MiB for a result",
                       Long.toUnsignedString(times));
                 }
                 cycle(

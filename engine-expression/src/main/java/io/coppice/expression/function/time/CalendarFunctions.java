@@ -381,7 +381,7 @@ public final class CalendarFunctions {
                   if (days < 0) {
                     throw EngineException.of(
                         ErrorCode.ARGUMENT_OUT_OF_BOUND,
-                        "function %s: %d is negative",
+                        "function %s: the number of days, %s, is negative",
                         call.name(),
                         days);
                   }
@@ -407,7 +407,9 @@ public final class CalendarFunctions {
           case "second" -> "toSecond(#)";
           default ->
               throw EngineException.of(
-                  ErrorCode.BAD_ARGUMENTS, "function dateName: unknown part '%s'", part);
+                  ErrorCode.BAD_ARGUMENTS,
+                  "function dateName: unknown part '%s'; expected year, quarter, month, week, dayofyear, day, weekday, hour, minute or second",
+                  part);
         };
     return Formulas.of(call, call.count(), "toString(" + formula.replace("#", time) + ")");
   }
@@ -507,7 +509,7 @@ public final class CalendarFunctions {
     if (scale < 0 || scale > 9) {
       throw EngineException.of(
           ErrorCode.ARGUMENT_OUT_OF_BOUND,
-          "function %s: scale %d, expected 0 to 9",
+          "function %s: the scale is %s, expected 0 to 9",
           call.name(),
           scale);
     }

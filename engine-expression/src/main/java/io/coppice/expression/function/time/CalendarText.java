@@ -71,7 +71,7 @@ public final class CalendarText {
     if (mode < 0 || mode > 9) {
       throw EngineException.of(
           ErrorCode.ARGUMENT_OUT_OF_BOUND,
-          "function %s: mode %d, expected 0 to 9",
+          "function %s: the mode is %s, expected 0 to 9",
           call.name(),
           mode);
     }

@@ -95,7 +95,7 @@ final class TimePattern {
       } else if (joda && "GCYxweEyDMdaKhHkmsSzZ".indexOf(c) < 0) {
         throw EngineException.of(
             ErrorCode.NOT_IMPLEMENTED,
-            "function %s: the format has %s, which is not supported",
+            "function %s: the format has the letter %s, which is not supported",
             call.name(),
             c);
       } else {

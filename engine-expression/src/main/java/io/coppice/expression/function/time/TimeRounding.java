@@ -77,7 +77,10 @@ final class TimeRounding {
     long span = unit == Unit.DAY ? 86400 : unit == Unit.HOUR ? 3600 : unit == Unit.MINUTE ? 60 : 1;
     if (count > Long.MAX_VALUE / span) {
       throw EngineException.of(
-          ErrorCode.ARGUMENT_OUT_OF_BOUND, "%s: an interval of %d is too long", call.name(), count);
+          ErrorCode.ARGUMENT_OUT_OF_BOUND,
+          "%s: an interval of %s units is too long",
+          call.name(),
+          count);
     }
     long spans = span * count;
     Origin origin = Origin.of(unit, spans, calendar);
@@ -402,6 +405,9 @@ final class TimeRounding {
         return unit;
       }
     }
-    throw EngineException.of(ErrorCode.BAD_ARGUMENTS, "unknown unit of time '%s'", name);
+    throw EngineException.of(
+        ErrorCode.BAD_ARGUMENTS,
+        "unknown unit of time '%s'; expected one such as second, hour, day or month",
+        name);
   }
 }

@@ -193,7 +193,7 @@ public final class IdentifierFunctions {
     if (variant != 1 && variant != 2) {
       throw EngineException.of(
           ErrorCode.ARGUMENT_OUT_OF_BOUND,
-          "function %s: variant %d, expected 1 or 2",
+          "function %s: the variant is %s, expected 1 or 2",
           call.name(),
           variant);
     }

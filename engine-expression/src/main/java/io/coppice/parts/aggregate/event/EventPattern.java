@@ -45,7 +45,8 @@ public final class EventPattern {
       if (found.group(1) != null) {
         if (elements.get(elements.size() - 1).distance() != null) {
           throw new EngineException(
-              ErrorCode.BAD_ARGUMENTS, "a time condition must follow an event");
+              ErrorCode.BAD_ARGUMENTS,
+              "the pattern of sequenceMatch or sequenceCount has a time condition that does not follow an event");
         }
         elements.add(timed(found.group(1), Long.parseLong(found.group(2))));
       } else if (found.group(3) != null) {
@@ -53,7 +54,7 @@ public final class EventPattern {
         if (number < 1 || number > conditions) {
           throw EngineException.of(
               ErrorCode.BAD_ARGUMENTS,
-              "the pattern of events refers to condition %d, which is not given",
+              "the pattern of sequenceMatch or sequenceCount refers to condition %d, which is not given",
               number);
         }
         elements.add(new Element(1L << number - 1, null, false));
@@ -63,7 +64,9 @@ public final class EventPattern {
     }
     if (end < text.length()) {
       throw EngineException.of(
-          ErrorCode.SYNTAX_ERROR, "the pattern of events is wrong at position %d", end + 1);
+          ErrorCode.SYNTAX_ERROR,
+          "the pattern of sequenceMatch or sequenceCount is invalid at position %s; expected (?1), (?t<=10), . or .*",
+          end + 1);
     }
   }
 
@@ -184,7 +187,7 @@ public final class EventPattern {
         if (--triesLeft < 0) {
           throw new EngineException(
               ErrorCode.TOO_SLOW,
-              "the pattern of events needs too many steps to match; simplify it");
+              "the pattern of sequenceMatch or sequenceCount needs too many steps to match; simplify it");
         }
       }
       return event;

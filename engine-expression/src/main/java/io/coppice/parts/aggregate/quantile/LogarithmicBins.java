@@ -50,7 +50,9 @@ public final class LogarithmicBins implements Sketch {
     double size = Math.abs(value);
     if (size > Double.MAX_VALUE / gamma) {
       throw EngineException.of(
-          ErrorCode.BAD_ARGUMENTS, "quantileDD cannot store the value %s", value);
+          ErrorCode.BAD_ARGUMENTS,
+          "quantileDD cannot store the value %s, whose magnitude is too large",
+          value);
     }
     if (size > Double.MIN_NORMAL * gamma) {
       count(value > 0 ? positive : negative, bin(size), (double) weight);
@@ -191,7 +193,9 @@ public final class LogarithmicBins implements Sketch {
 
   private static void require(boolean sound) {
     if (!sound) {
-      throw new EngineException(ErrorCode.INCORRECT_DATA, "this is not a state of quantileDD");
+      throw new EngineException(
+          ErrorCode.INCORRECT_DATA,
+          "a state of quantileDD is damaged, or the value is not such a state");
     }
   }
 

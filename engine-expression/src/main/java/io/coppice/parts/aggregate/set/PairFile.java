@@ -71,7 +71,8 @@ public final class PairFile {
     file.read(offsets[partition], bytes.array());
     if (bytes.getInt(bytes.capacity() - Integer.BYTES) != checksum(bytes)) {
       throw new EngineException(
-          ErrorCode.CHECKSUM_DOESNT_MATCH, "the temporary file of a distinct count is damaged");
+          ErrorCode.CHECKSUM_DOESNT_MATCH,
+          "the temporary file of a distinct count is damaged; check the disk, and run the query again");
     }
     LongBuffer words = bytes.asLongBuffer().get(low, 0, count);
     if (high != null) {
