@@ -159,14 +159,14 @@ class FindingPartsTest {
     Cli.Result verify = Cli.run("part", "verify", directory.resolve("none"), table);
     assertThat(verify.status()).isEqualTo(1);
     assertThat(verify.text())
-        .contains("all_1_2_1: 1 fault", "no columns.txt")
+        .contains("all_1_2_1: 1 fault", "the file columns.txt is missing")
         .contains("all_4_4_0: 1 fault", "all_5_5_0: 1 fault", "all_6_6_0: fine");
     assertThat(verify.err()).contains("no such file or directory: " + directory.resolve("none"));
     Cli.Result info = Cli.run("part", "info", table);
     assertThat(info.status()).isEqualTo(1);
     assertThat(info.text()).contains("all_6_6_0\n");
     assertThat(info.err())
-        .contains("all_1_2_1: no columns.txt", "all_4_4_0", "all_5_5_0")
+        .contains("all_1_2_1: the file columns.txt is missing", "all_4_4_0", "all_5_5_0")
         .doesNotContain("Exception");
     Cli.Result json = Cli.run("part", "info", "--json", table);
     assertThat(json.status()).isEqualTo(1);

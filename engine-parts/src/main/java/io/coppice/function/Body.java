@@ -24,9 +24,11 @@ record Body(MethodHandle handle, List<Type> parameters, Type result) {
     if (isStatic ? receiver != null : !method.getDeclaringClass().isInstance(receiver)) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "%s needs %s",
+          "the method %s %s",
           method,
-          isStatic ? "no object" : "an object of its class");
+          isStatic
+              ? "is static, so pass no object to call it on"
+              : "is not static, so pass an object of its class to call it on");
     }
     try {
       method.trySetAccessible();

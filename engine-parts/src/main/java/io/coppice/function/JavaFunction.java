@@ -226,8 +226,7 @@ public final class JavaFunction {
     if (fold.isPresent()) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "the Java aggregate function %s always skips rows with NULL, so it cannot be"
-              + " called on them",
+          "the Java aggregate function %s always skips rows with NULL, so it cannot be made to receive them",
           name);
     }
     return new JavaFunction(name, body, fold, type, deterministic, true);

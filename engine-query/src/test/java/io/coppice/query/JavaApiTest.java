@@ -83,7 +83,7 @@ class JavaApiTest {
                 session.execute(
                     "INSERT INTO t FORMAT Values",
                     new ByteArrayInputStream("(4, 1) /* (5, 1)".getBytes(UTF_8))))
-        .hasMessageContaining("expected a comment that ends");
+        .hasMessageContaining("expected */ to close this comment");
     assertThat(sql("SELECT k FROM t ORDER BY k")).isEqualTo("1\n2\n3");
   }
 

@@ -101,7 +101,7 @@ public record ArrowArray(
     }
     long found = buffer >= 0 && buffer < buffers.size() ? buffers.get(buffer).capacity() : 0;
     if (sizeBytes < 0 || found < sizeBytes) {
-      throw invalid("a buffer of %d bytes, expected %d", found, sizeBytes);
+      throw invalid("a buffer has %s bytes, expected %s", found, sizeBytes);
     }
     return buffers.get(buffer).memoryAddress();
   }

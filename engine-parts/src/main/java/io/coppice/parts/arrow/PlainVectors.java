@@ -68,7 +68,7 @@ final class PlainVectors {
     }
     for (int row : rows) {
       if (row >= from.length()) {
-        throw from.invalid("%d values, expected at least %d", from.length(), row + 1L);
+        throw from.invalid("it has %s values, expected at least %s", from.length(), row + 1L);
       }
     }
     boolean verbatim = keepsBytesUnderNull(from, to);
@@ -155,7 +155,7 @@ final class PlainVectors {
         && t.getBitWidth() <= 64) {
       return t.getBitWidth() / 8;
     }
-    throw of.invalid("indexes of type %s", type);
+    throw of.invalid("its indexes have the invalid type %s", type);
   }
 
   private static void lookUp(ArrowArray from, int[] rows) {
@@ -322,7 +322,8 @@ final class PlainVectors {
     int buffer = Memory.getInt(view + 8);
     int offset = Memory.getInt(view + 12);
     if (size < 0 || buffer < 0 || offset < 0) {
-      throw from.invalid("a view of %d bytes at %d of buffer %d", size, offset, buffer);
+      throw from.invalid(
+          "a view of %s bytes at offset %s lies outside buffer %s", size, offset, buffer);
     }
     return from.address(2 + buffer, (long) offset + size) + offset;
   }

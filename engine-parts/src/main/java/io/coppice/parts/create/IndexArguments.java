@@ -61,7 +61,7 @@ final class IndexArguments {
       if (type.isPresent() && type.get().storage() == PlainType.IPV6) {
         throw EngineException.of(
             ErrorCode.NOT_IMPLEMENTED,
-            "index %s of type %s: words of the bytes of IPv6 are not supported; index toString(%s)",
+            "index %s of type %s: an IPv6 address cannot be split into tokens; index toString(%s)",
             index.name(),
             index.type().text(),
             element.text());
@@ -88,7 +88,7 @@ final class IndexArguments {
               : BigInteger.ONE.negate();
       if (number.signum() < 0 || number.signum() == 0 && i < last) {
         throw of.bad(
-            "argument %s, expected a whole number%s",
+            "it has the argument %s, expected a whole number%s",
             of.arguments.get(i).text(), i < last ? " above 0" : "");
       }
       if (i == last - 2 && number.compareTo(BigInteger.valueOf(MAX_FILTER_BYTES)) > 0) {

@@ -182,7 +182,7 @@ final class IndexRules {
         if (!fits) {
           throw EngineException.of(
               ErrorCode.INCORRECT_QUERY,
-              "index %s of type %s: expected the most values of a block, as in set(100)",
+              "index %s of type %s: expected one argument, the maximum number of distinct values in a block, as in set(100)",
               index.name(),
               index.type().text());
         }

@@ -42,7 +42,9 @@ final class KeyRules {
     for (TypedExpression element : sorting) {
       if (!texts.add(element.text()) && !TableKeys.ALLOW_SUSPICIOUS_INDICES.in(create.settings())) {
         throw EngineException.of(
-            ErrorCode.BAD_ARGUMENTS, "the sorting key has %s twice", element.text());
+            ErrorCode.BAD_ARGUMENTS,
+            "the sorting key has %s twice; remove one of them",
+            element.text());
       }
     }
     List<TypedExpression> partition = key("partition key", table.partitionKey());

@@ -21,7 +21,8 @@ public final class ProjectionRules {
     }
     if (table.oldSyntax()) {
       throw EngineException.of(
-          ErrorCode.BAD_ARGUMENTS, "projections need a table that was created with ORDER BY");
+          ErrorCode.BAD_ARGUMENTS,
+          "projections need a table that was created with ORDER BY, and not in the old form MergeTree(date, key, granularity)");
     }
     if (table.kind() != MergingKind.PLAIN
         && table.declaredProjections().afterFolding() == DeclaredProjections.Mode.THROW) {

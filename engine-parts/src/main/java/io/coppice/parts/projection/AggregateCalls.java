@@ -30,7 +30,9 @@ public final class AggregateCalls {
         .orElseThrow(
             () ->
                 EngineException.of(
-                    ErrorCode.NOT_IMPLEMENTED, "parameter %s is not a number", parameter.text()))
+                    ErrorCode.NOT_IMPLEMENTED,
+                    "the parameter %s of an aggregate function is not a number",
+                    parameter.text()))
         .longValue();
   }
 }

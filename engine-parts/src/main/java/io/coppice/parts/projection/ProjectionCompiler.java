@@ -58,7 +58,8 @@ final class ProjectionCompiler {
     String name = declared.name();
     if (name.isEmpty() || name.matches("(?s).*[/\\\\\\x00].*") || name.length() > 200) {
       throw EngineException.of(
-          ErrorCode.ILLEGAL_PROJECTION, "its name cannot be that of a directory; choose another");
+          ErrorCode.ILLEGAL_PROJECTION,
+          "its name is not valid as the name of a directory; choose another");
     }
     ProjectionQuery query = ProjectionQuery.of(declared, parent).with(this::withoutAliases);
     boolean aggregating = !query.groupBy().isEmpty() || !query.calls().isEmpty();
@@ -137,7 +138,8 @@ final class ProjectionCompiler {
   private List<Expression> aggregating(ProjectionQuery query) {
     if (query.orderBy().isPresent()) {
       throw EngineException.of(
-          ErrorCode.ILLEGAL_PROJECTION, "it aggregates, so its keys order it; remove ORDER BY");
+          ErrorCode.ILLEGAL_PROJECTION,
+          "it aggregates, so it is already sorted by its GROUP BY keys; remove ORDER BY");
     }
     List<Expression> key = new ArrayList<>();
     for (Expression element : query.groupBy().stream().distinct().toList()) {

@@ -28,7 +28,7 @@ public final class RecordShape {
 
   private RecordShape(Class<?> record) {
     this.record = record;
-    Check.argument(record.isRecord(), "%s is no record", record.getName());
+    Check.argument(record.isRecord(), "%s is not a record class", record.getName());
     components = record.getRecordComponents();
     accessors = new java.lang.reflect.Method[components.length];
     Arrays.setAll(accessors, i -> components[i].getAccessor());

@@ -13,7 +13,11 @@ import java.util.List;
  */
 public record GranuleRange(int from, int to) {
   public GranuleRange {
-    Check.argument(0 <= from && from <= to, "granules [%d, %d)", from, to);
+    Check.argument(
+        0 <= from && from <= to,
+        "the range of granules [%s, %s) is negative or out of order",
+        from,
+        to);
   }
 
   /** The granules of ranges that are in none of others; both in order, apart from each other. */

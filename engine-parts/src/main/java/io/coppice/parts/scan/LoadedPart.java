@@ -68,6 +68,20 @@ import org.apache.arrow.vector.util.OversizedAllocationException;
  * <p>Immutable once open; any thread may use it. Borrows the disk.
  */
 public final class LoadedPart {
+  @SuppressWarnings("UnnecessaryLambda") // it is compared by identity
+  private static final Runnable UNWATCHED = () -> {};
+
+  private static final String REPAIR =
+      ". Run CHECK TABLE. If the part is damaged, a replicated table then fetches it again;"
+          + " for any other table, restore the part's rows from a backup";
+
+  /** The errors of kind CORRUPTION that a limit or a missing feature can cause in a sound part. */
+  private static final Set<ErrorCode> MAY_BE_SOUND =
+      Set.of(
+          ErrorCode.TOO_LARGE_STRING_SIZE,
+          ErrorCode.TOO_LARGE_ARRAY_SIZE,
+          ErrorCode.UNKNOWN_COMPRESSION_METHOD);
+
   /** Files of more bytes are read whenever they are asked for. */
   private static final int MAX_KEPT_BYTES = 256;
 
@@ -83,7 +97,7 @@ public final class LoadedPart {
   /** Read when it is first asked for. */
   private volatile int metadataVersion = -1;
 
-  private volatile Runnable suspicion = () -> {};
+  private volatile Runnable suspicion = UNWATCHED;
 
   private final Map<String, Long> files;
   private final long sizeBytes;
@@ -328,7 +342,7 @@ public final class LoadedPart {
   private Content read(String file, int limitBytes, SharedContents shared, Listed listed)
       throws IOException {
     if (!files.containsKey(file)) {
-      throw EngineException.of(ErrorCode.NO_FILE_IN_DATA_PART, "no %s", file);
+      throw EngineException.of(ErrorCode.NO_FILE_IN_DATA_PART, "the file %s is missing", file);
     }
     Content content = shared.of(content(file, limitBytes, listed));
     ChecksumsFile.Entry entry = checksums.map(c -> c.files().get(file)).orElse(null);
@@ -954,8 +968,7 @@ public final class LoadedPart {
       if (count != expected || Math.min(granularity, rowCount) > MAX_GRANULE_ROWS) {
         throw EngineException.of(
             ErrorCode.CORRUPTED_DATA,
-            "%s has %d marks; %d rows in granules of %d need %d. If the table's index_granularity"
-                + " is another, give its CREATE TABLE",
+            "%s has %d marks; %d rows in granules of %d need %d. If the table has a different index_granularity, give its CREATE TABLE",
             file,
             count,
             rowCount,
@@ -997,7 +1010,7 @@ public final class LoadedPart {
   public MarkFile marks(String stem, Decompressor decompressor) throws IOException {
     String file = stem + markFormat.extension();
     if (!files.containsKey(file)) {
-      throw EngineException.of(ErrorCode.NO_FILE_IN_DATA_PART, "no %s", file);
+      throw EngineException.of(ErrorCode.NO_FILE_IN_DATA_PART, "the file %s is missing", file);
     }
     MarkFile marks = readMarks(file, decompressor, disk::readListed);
     boolean fits = marks.granuleCount() == granuleCount();
@@ -1046,7 +1059,16 @@ public final class LoadedPart {
     if (why.code().kind() == ErrorCode.Kind.CORRUPTION) {
       suspicion.run();
     }
-    return why.within("part " + name + ", " + what);
+    String place = "part " + name + ", " + what + ": ";
+    if (String.valueOf(why.getMessage()).startsWith(place)) {
+      return why;
+    }
+    // Only a part of an open table is watched. No statement can check the others.
+    boolean advises =
+        suspicion != UNWATCHED
+            && why.code().kind() == ErrorCode.Kind.CORRUPTION
+            && !MAY_BE_SOUND.contains(why.code());
+    return new EngineException(why.code(), place + why.getMessage() + (advises ? REPAIR : ""), why);
   }
 
   /** The version of a replicated table's schema that it was written with; 0 if it does not say. */

@@ -95,7 +95,7 @@ public final class Where {
   }
 
   private static Expression joined(String name, Expression... conditions) {
-    Check.argument(conditions.length > 0, "%s of no conditions", name);
+    Check.argument(conditions.length > 0, "%s needs at least one condition", name);
     return conditions.length == 1
         ? conditions[0]
         : new FunctionCall(name, List.of(), List.of(conditions), true);

@@ -1282,7 +1282,7 @@ public final class PartSet {
       if (!name.covers(other.name())) {
         throw EngineException.of(
             ErrorCode.LOGICAL_ERROR,
-            "part %s has blocks in common with %s and does not cover it",
+            "part %s has blocks in common with %s and does not cover it, so the two cannot both be active",
             name,
             other.name());
       }
@@ -1459,9 +1459,9 @@ public final class PartSet {
     if (part == null || part.state() != PartState.ACTIVE) {
       throw EngineException.of(
           ErrorCode.NO_SUCH_DATA_PART,
-          "no active part %s; there is %s",
+          "there is no active part %s%s; system.parts lists the active parts",
           name,
-          part == null ? "none of that name" : part.state());
+          part == null ? "" : " (its state is " + part.state() + ")");
     }
     return part;
   }

@@ -69,7 +69,10 @@ public interface BatchReader extends AutoCloseable {
     public static final Options DEFAULT = new Options(ZoneOffset.UTC, 65_536, false);
 
     public Options {
-      Check.argument(1 <= batchRows && batchRows <= 1 << 24, "batches of %d rows", batchRows);
+      Check.argument(
+          1 <= batchRows && batchRows <= 1 << 24,
+          "a batch cannot have %s rows, expected 1 to 16777216",
+          batchRows);
       columns = List.copyOf(columns);
     }
 
@@ -123,7 +126,11 @@ public interface BatchReader extends AutoCloseable {
     public static final Segment NONE = new Segment(Long.MAX_VALUE, Long.MAX_VALUE);
 
     public Segment {
-      Check.argument(rows > 0 && bytes > 0, "segments of %d rows, %d bytes", rows, bytes);
+      Check.argument(
+          rows > 0 && bytes > 0,
+          "a segment is limited to %s rows and %s bytes, but both must be positive",
+          rows,
+          bytes);
     }
   }
 

@@ -27,7 +27,7 @@ public record BlockLimits(
   public BlockLimits {
     Check.argument(
         minRows >= 0 && minBytes >= 0 && maxRows > 0 && maxBytes >= 0,
-        "blocks of %d to %d rows, %d to %d bytes",
+        "blocks of %s to %s rows and %s to %s bytes are invalid: no limit may be negative, and the maximum of rows must be positive",
         minRows,
         maxRows,
         minBytes,

@@ -199,7 +199,7 @@ public final class CompactMask implements AutoCloseable {
   private EngineException damaged() {
     return EngineException.of(
         ErrorCode.CHECKSUM_DOESNT_MATCH,
-        "%s does not match %s",
+        "%s does not match %s; the part is damaged, so run CHECK TABLE",
         part.disk().describe(DATA),
         ChecksumsFile.NAME);
   }

@@ -204,7 +204,7 @@ public final class PartBuilder implements AutoCloseable {
    * @param threads that work on one block at once
    */
   public PartBuilder on(Executor executor, int threads) {
-    Check.argument(threads > 0, "%d threads", threads);
+    Check.argument(threads > 0, "the number of threads is %s, expected 1 or more", threads);
     writer.close();
     workers = threads > 1 ? new Workers(executor, threads) : Workers.NONE;
     writer = new BlockWriter(table, disk, forKeys, allocator, workers, fold, patch);
@@ -294,7 +294,7 @@ public final class PartBuilder implements AutoCloseable {
 
   /** Number of the first block; 1 unless said. */
   public PartBuilder firstBlock(long number) {
-    Check.argument(number >= 0, "block number %d", number);
+    Check.argument(number >= 0, "the block number %s is negative", number);
     nextBlock = number;
     return this;
   }

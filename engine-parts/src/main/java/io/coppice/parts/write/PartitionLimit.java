@@ -18,7 +18,7 @@ public record PartitionLimit(long most, boolean refusing) {
   public static final PartitionLimit DEFAULT = new PartitionLimit(100, true);
 
   public PartitionLimit {
-    Check.argument(most >= 0, "at most %d partitions", most);
+    Check.argument(most >= 0, "the limit of %s partitions is negative", most);
   }
 
   /** Looks at a block before it is written. */

@@ -64,7 +64,8 @@ public interface ColumnarFile extends Closeable {
 
   /** The row of the format ParquetMetadata, as JSONCompactEachRowWithNamesAndTypes. */
   default byte[] metadata() throws IOException {
-    throw new EngineException(ErrorCode.NOT_IMPLEMENTED, "the file has no metadata");
+    throw new EngineException(
+        ErrorCode.NOT_IMPLEMENTED, "the format ParquetMetadata can read only Parquet files");
   }
 
   int groupCount();

@@ -35,7 +35,8 @@ final class LocalRanges implements ByteRanges {
       ByteBuffer target = ByteBuffer.wrap(to, at + done, Math.min(MAX_READ_BYTES, count - done));
       int read = file.read(target, offset + done);
       if (read < 0) {
-        throw new EOFException("it ends within " + count + " bytes from " + offset + " on");
+        throw new EOFException(
+            "the file ends before the " + count + " bytes at offset " + offset + " could be read");
       }
       done += read;
     }

@@ -34,7 +34,8 @@ final class DynamicParser extends ChoosingParser {
           case INNER ->
               shape(in, false, parsing.trialDepth)
                   .type(false)
-                  .orElseThrow(() -> in.error("expected a literal of one type"));
+                  .orElseThrow(
+                      () -> in.error("expected a literal whose elements have a common type"));
           case ESCAPED, PLAIN -> field(in);
         };
     in.position = start;

@@ -96,7 +96,7 @@ public abstract class ValueParser {
   private static void require(FormatSettings settings, FormatSetting permission, String found) {
     if (!settings.is(permission)) {
       throw EngineException.of(
-          ErrorCode.INCORRECT_DATA, "%s needs %s = 1", found, permission.text());
+          ErrorCode.INCORRECT_DATA, "%s is accepted only with %s = 1", found, permission.text());
     }
   }
 

@@ -78,7 +78,7 @@ final class ArrowBody implements AutoCloseable {
   private static int index(int index, int count, String what) {
     if (index < 0 || index >= count) {
       throw new IllegalArgumentException(
-          "a batch has " + count + " " + what + ", fewer than its schema");
+          "a batch has " + count + " " + what + ", fewer than its schema needs");
     }
     return index;
   }
@@ -115,7 +115,7 @@ final class ArrowBody implements AutoCloseable {
               + size
               + " bytes at "
               + buffer.offset()
-              + " of a body of "
+              + " lies outside the message's body of "
               + body.capacity());
     }
     ArrowBuf bytes = body.slice(buffer.offset(), size);

@@ -37,7 +37,7 @@ final class ArrowFrames extends InputStream {
   private static EngineException absurd(String what, long found, long most) {
     return EngineException.of(
         ErrorCode.INCORRECT_DATA,
-        "not an Arrow stream: a message with %s %d, at most %d is read",
+        "not an Arrow stream: a message claims %s of %s bytes, but the limit is %s",
         what,
         found,
         most);
@@ -56,7 +56,7 @@ final class ArrowFrames extends InputStream {
     boolean marked = words.getInt(0) == -1; // before 0.15 there was no mark
     int length = marked ? words.getInt(4) : words.getInt(0);
     if (length < 0 || length > MAX_METADATA_BYTES) {
-      throw absurd("metadata of bytes:", length, MAX_METADATA_BYTES);
+      throw absurd("metadata", length, MAX_METADATA_BYTES);
     }
     int already = marked ? 0 : Math.min(4, length);
     byte[] metadata = in.readNBytes(length - already);
@@ -73,7 +73,7 @@ final class ArrowFrames extends InputStream {
             ByteBuffer.wrap(head, marked ? 8 : 4, length).slice().order(ByteOrder.LITTLE_ENDIAN));
     bodyLeft = message.bodyLength();
     if (bodyLeft < 0 || bodyLeft > Integer.MAX_VALUE) {
-      throw absurd("a body of bytes:", bodyLeft, Integer.MAX_VALUE);
+      throw absurd("a body", bodyLeft, Integer.MAX_VALUE);
     }
     if (message.headerType() == MessageHeader.RecordBatch) {
       checkRows((RecordBatch) message.header(new RecordBatch()), bodyLeft);

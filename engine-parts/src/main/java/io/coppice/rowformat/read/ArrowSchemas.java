@@ -105,7 +105,8 @@ final class ArrowSchemas {
     }
     Decimal decimal = (Decimal) field.type(new Decimal());
     if (!List.of(32, 64, 128, 256).contains(decimal.bitWidth())) {
-      throw new IllegalArgumentException("decimals of " + decimal.bitWidth() + " bits");
+      throw new IllegalArgumentException(
+          "it has decimals of the invalid width " + decimal.bitWidth());
     }
     return new ArrowType.Decimal(decimal.precision(), decimal.scale(), decimal.bitWidth());
   }

@@ -198,7 +198,9 @@ public final class ArrowStreamInput implements BatchReader {
           }
         } else {
           throw new IllegalArgumentException(
-              "a message of type " + message.headerType() + " among the batches");
+              "it has an unexpected message of type "
+                  + message.headerType()
+                  + " among the batches");
         }
       }
     }

@@ -210,7 +210,11 @@ public final class JsonAsRows extends InputStream {
   private int afterBrackets(int place) throws IOException {
     int end = input.afterBrackets(place, false, name, mostBytes);
     if (end < 0) {
-      throw wrong(place, "expected what starts here to end within " + (mostBytes >> 20) + " MiB");
+      throw wrong(
+          place,
+          "expected the array or object that starts here to end within "
+              + (mostBytes >> 20)
+              + " MiB");
     }
     return end;
   }

@@ -992,7 +992,7 @@ public final class SeparatedReader implements BatchReader {
               () ->
                   EngineException.of(
                       ErrorCode.INCORRECT_DATA,
-                      "%s stands among numbers with decimal commas",
+                      "%s is not a number with a decimal comma, which the other numbers have",
                       written));
     } else if (!LocalNumbers.isAmbiguous(written)) {
       return LocalNumbers.POINT.plain(written).orElseThrow();

@@ -112,7 +112,7 @@ public final class ValuesReader extends RowReader {
     int i = place + 2;
     for (int depth = 1; depth > 0; ) {
       if (input.at(i) < 0) {
-        throw unexpected(place, "expected a comment that ends");
+        throw unexpected(place, "expected */ to close this comment");
       }
       int step = hasPair(i, '/', '*') ? 1 : hasPair(i, '*', '/') ? -1 : 0;
       depth += step;
@@ -143,7 +143,7 @@ public final class ValuesReader extends RowReader {
     if (size < 0) {
       throw EngineException.of(
           ErrorCode.SYNTAX_ERROR,
-          "%s, %s: the row that starts here does not end, expected ')' or the end of a text",
+          "%s, %s: the row that starts here does not end, expected ')' or a closing quote",
           name,
           input.where(0));
     }
