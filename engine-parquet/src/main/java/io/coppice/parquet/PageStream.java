@@ -213,7 +213,7 @@ final class PageStream {
       throws IOException {
     int size = header.getCompressed_page_size();
     if (size > 2 * MAX_PAGE_BYTES) {
-      throw Damage.unsupported("a page of %d bytes, more than %d,", size, MAX_PAGE_BYTES);
+      throw Damage.unsupported("a page of %d bytes, more than %d,", size, 2 * MAX_PAGE_BYTES);
     }
     long both = (long) size + plainBytes;
     if (header.getType() == PageType.DICTIONARY_PAGE) {

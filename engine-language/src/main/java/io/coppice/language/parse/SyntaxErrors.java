@@ -79,6 +79,11 @@ final class SyntaxErrors extends BaseErrorListener {
     if (name && types.contains(ClickHouseParser.NUMBER)) {
       return ", expected an expression";
     }
+    if (types.size() == 2
+        && types.contains(Token.EOF)
+        && parser.getVocabulary().getDisplayName(types.get(1)).equals("';'")) {
+      return ", expected the end of the statement";
+    }
     List<String> words =
         types.stream()
             // Where a name may stand, so may most keywords: saying so once is enough.
@@ -106,6 +111,7 @@ final class SyntaxErrors extends BaseErrorListener {
     return (type >= ClickHouseParser.ADD && type <= ClickHouseParser.WITH)
         || type == ClickHouseParser.QUOTED_ID
         || type == ClickHouseParser.NATURAL
+        || type == ClickHouseParser.NULL_TEST
         || type == ClickHouseParser.MODIFIER;
   }
 }

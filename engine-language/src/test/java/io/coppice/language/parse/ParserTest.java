@@ -145,6 +145,12 @@ class ParserTest {
     assertThatThrownBy(() -> Parser.expression("a + "))
         .hasMessage(
             "syntax error at line 1, column 5: found the end of the text, expected an expression");
+    // The first table could also be the word LATERAL.
+    assertThatThrownBy(() -> Parser.statement("SELECT a FROM r ORDER a"))
+        .hasMessage("syntax error at line 1, column 23: found 'a', expected 'BY'");
+    assertThatThrownBy(() -> Parser.statement("SELECT a FROM r FINAL s"))
+        .hasMessage(
+            "syntax error at line 1, column 23: found 's', expected the end of the statement");
     assertThatThrownBy(() -> Parser.type("Array(uint8)"))
         .hasMessage("unknown type 'uint8', perhaps UInt8");
     assertThatThrownBy(() -> Parser.createTable("CREATE TABLE t (a UInt8) ORDER BY a ORDER BY a"))

@@ -108,6 +108,12 @@ public final class SeparatedReader implements BatchReader {
 
   private boolean commasAreSeparators;
 
+  /** How the errors of the first line begin, if it has some names of columns; else null. */
+  private String doubtfulLine;
+
+  /** A field of that line which names no column. */
+  private String unknownName;
+
   /** Whether the file may be one with decimal commas that has shown none. */
   private boolean pointsInDoubt;
 
@@ -251,6 +257,7 @@ public final class SeparatedReader implements BatchReader {
       noteIfCsv(first);
     }
     if (first.isEmpty() || !format.names() && !(header && isHeader(first, known, wanted))) {
+      doubtHeader(first, known);
       bind(ordinary);
       return opened;
     }
@@ -267,6 +274,16 @@ public final class SeparatedReader implements BatchReader {
     input.consume(size);
     segments.head(1);
     return opened;
+  }
+
+  /** A header with a misspelt name is read as a row, whose error would blame another field. */
+  private void doubtHeader(List<String> first, Set<String> known) {
+    List<String> unknown = first.stream().filter(field -> !known.contains(field)).toList();
+    if (!unknown.isEmpty() && unknown.size() < first.size()) {
+      String where = input.where(0);
+      doubtfulLine = name + ", " + where.substring(0, where.indexOf(',') + 1);
+      unknownName = unknown.get(0);
+    }
   }
 
   /** TSV takes commas and quotes as text, so CSV under its name would be read without an error. */
@@ -605,6 +622,13 @@ public final class SeparatedReader implements BatchReader {
   }
 
   private EngineException placed(EngineException e, String start) {
+    if (doubtfulLine != null && e.getMessage().startsWith(doubtfulLine)) {
+      return new EngineException(
+          e.code(),
+          "%s. If this line is a header, correct the name '%s', which is not a column of the table"
+              .formatted(e.getMessage(), unknownName),
+          e);
+    }
     return e.getMessage().startsWith(name + ", line")
         ? e
         : e.within(name + ", from " + start + " on");
@@ -713,6 +737,8 @@ public final class SeparatedReader implements BatchReader {
     copy.plainEnds = plainEnds;
     copy.allQuoted = allQuoted;
     copy.numbers = numbers;
+    copy.doubtfulLine = doubtfulLine;
+    copy.unknownName = unknownName;
     copy.commasAreSeparators = commasAreSeparators;
     copy.skipsLinesOfTabs = skipsLinesOfTabs;
     copy.bind(fieldNames);

@@ -318,6 +318,14 @@ class OrdinaryFilesTest {
   }
 
   @Test
+  void theErrorOfAMisspeltHeaderNamesTheWrongName() throws IOException {
+    String misspelt = file("a.csv", "id,nmae,born\n1,Ann,1990-01-02\n");
+    assertThatThrownBy(() -> inserted(misspelt, "")).hasMessageContaining("the name 'nmae'");
+    String laterError = file("b.csv", "1,name,1990-01-02\nx,Ann,1990-01-02\n");
+    assertThatThrownBy(() -> inserted(laterError, "")).hasMessageNotContaining("header");
+  }
+
+  @Test
   void rowsWithGapsAreNoTitle() throws IOException {
     assertThat(inferred(file("a.csv", "a,,\n,b,\nc,d,e\n1,2,3\n"), "")).hasLineCount(4);
   }

@@ -497,10 +497,12 @@ public final class LookupFunctions {
     if (arguments.size() < least || arguments.size() > most) {
       throw EngineException.of(
           ErrorCode.NUMBER_OF_ARGUMENTS_DOESNT_MATCH,
-          "function %s has %d arguments, expected %d",
+          "function %s has %d arguments, expected %s",
           name,
           arguments.size(),
-          least);
+          least == most
+              ? least
+              : arguments.size() < least ? "at least " + least : "at most " + most);
     }
   }
 }
