@@ -8,6 +8,7 @@ import io.coppice.language.statement.Insert;
 import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.Upsert;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import org.antlr.v4.runtime.CharStream;
@@ -22,7 +23,8 @@ import org.antlr.v4.runtime.misc.Interval;
  *
  * <p>Data behind {@code INSERT … VALUES} ends at the semicolon outside of quotes; data behind
  * {@code INSERT … FORMAT name} ends with its line, or, where it begins on a line of its own, with
- * the first empty line. Not thread-safe.
+ * the first empty line. JSON also ends with a line whose last character is a semicolon outside of
+ * quotes. Not thread-safe.
  */
 public final class Script {
   private static final Pattern ON_CONFLICT = Pattern.compile("(?i)[\\s)]ON\\s+CONFLICT\\b");
@@ -163,8 +165,8 @@ public final class Script {
     }
     String written = between(start, stop);
     if (insert.infile().isEmpty() && insert.dataFormat().isPresent()) {
-      boolean values = insert.dataFormat().get().equals("Values");
-      Optional<String> data = data(stop + 1, values, !parsesRows && head.VALUES() != null);
+      Optional<String> data =
+          data(stop + 1, insert.dataFormat().get(), !parsesRows && head.VALUES() != null);
       return data.isPresent() ? new Item(insert, written, data) : insert(tokens(), true);
     }
     passEnd(tokens);
@@ -239,7 +241,8 @@ public final class Script {
   }
 
   /** Empty if ON CONFLICT is heeded and follows the rows. They are no data then. */
-  private Optional<String> data(int from, boolean values, boolean heedsConflict) {
+  private Optional<String> data(int from, String format, boolean heedsConflict) {
+    boolean values = format.equals("Values");
     int start = from;
     while (start < chars.size() && isBlank(codePoint(start))) {
       start++;
@@ -249,7 +252,10 @@ public final class Script {
       start++;
     }
     dataStart = start;
-    int end = values ? endOfValues(start, heedsConflict) : endOfData(start, ownLine);
+    int end =
+        values
+            ? endOfValues(start, heedsConflict)
+            : endOfData(start, ownLine, format.toUpperCase(Locale.ROOT).contains("JSON"));
     if (values && end < chars.size() && codePoint(end) != ';') {
       return Optional.empty();
     }
@@ -288,11 +294,21 @@ public final class Script {
         .lookingAt();
   }
 
-  private int endOfData(int start, boolean ownLine) {
+  private int endOfData(int start, boolean ownLine, boolean json) {
+    boolean quoted = false;
+    boolean escaped = false;
+    boolean afterSemicolon = false;
     for (int i = start; i < chars.size(); i++) {
-      boolean newline = codePoint(i) == '\n';
+      int c = codePoint(i);
+      boolean newline = c == '\n';
+      quoted ^= c == '"' && !escaped;
+      escaped = c == '\\' && !escaped;
+      if (!newline && !isBlank(c)) {
+        afterSemicolon = c == ';' && !quoted;
+      }
       boolean ends =
           !ownLine
+              || (json && afterSemicolon)
               || i == chars.size() - 1
               || codePoint(i + 1) == '\n'
               || (codePoint(i + 1) == '\r' && i + 2 < chars.size() && codePoint(i + 2) == '\n');

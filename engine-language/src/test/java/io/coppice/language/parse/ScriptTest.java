@@ -59,6 +59,14 @@ class ScriptTest {
   }
 
   @Test
+  void jsonAlsoEndsWithASemicolonAtTheEndOfALine() {
+    String data = "{\"a\": \"x\\\";\n\"}\n{\"a\": \"\\\\\"}; \r\n";
+    List<Script.Item> items = items("INSERT INTO t FORMAT JSONEachRow\n" + data + "SELECT 1");
+    assertThat(items).hasSize(2);
+    assertThat(items.get(0).data()).contains(data);
+  }
+
+  @Test
   void insertsWithoutDataHaveNone() {
     assertThat(items("INSERT INTO t SELECT 1; SELECT 2").get(0).data()).isEmpty();
     assertThat(items("INSERT INTO t FORMAT CSV").get(0).data()).contains("");
