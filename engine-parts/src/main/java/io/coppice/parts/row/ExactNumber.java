@@ -114,7 +114,7 @@ final class ExactNumber {
   static EngineException doesNotFit(Object value, Class<?> to) {
     return EngineException.of(
         ErrorCode.VALUE_IS_OUT_OF_RANGE_OF_DATA_TYPE,
-        "%s does not fit a %s exactly; read it as a type that holds it",
+        "%s does not fit the type %s exactly; read it as a type that holds it",
         ColumnValues.shown(value),
         to.getSimpleName());
   }

@@ -17,6 +17,8 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** Runs lines on the engines and on the model, and compares the two after each. */
 final class ModelRun implements AutoCloseable {
@@ -103,6 +105,12 @@ final class ModelRun implements AutoCloseable {
   /** Whether a machine shows the results of all statements so far. */
   boolean isCurrent(SimReplica machine) {
     return machine.up() && isAlone() && queued.isEmpty() && machines.isCurrent(machine);
+  }
+
+  /** Whether a refusal names the source of a merge that has ended since. */
+  private static boolean namesMergedPart(EngineException refusal, SimReplica machine, Line line) {
+    Matcher source = Pattern.compile("part (\\S+) is to become ").matcher(refusal.getMessage());
+    return source.find() && !machine.parts(line.get("table")).contains(source.group(1));
   }
 
   /** Whether a session is not in a paused statement. */
@@ -209,7 +217,8 @@ final class ModelRun implements AutoCloseable {
       // A replica can assign a merge at any time.
       if (rested
           && !crashes
-          && (e.code() != ErrorCode.PART_IS_TEMPORARILY_LOCKED || isCurrent(machine))
+          && (e.code() != ErrorCode.PART_IS_TEMPORARILY_LOCKED
+              || (isCurrent(machine) && !namesMergedPart(e, machine, line)))
           && (e.code() != ErrorCode.NO_SUCH_DATA_PART
               || !machines.kind.replicated()
               || machine.parts(line.get("table")).stream().anyMatch(e.getMessage()::contains))) {
