@@ -19,6 +19,7 @@ import java.util.UUID;
 final class Writer {
   private static final int PARTITION_BATCHES = 50;
   private static final int KEPT_PARTITIONS = 3;
+  private static final int SMALL_CHANGES_PER_STEP = 10;
   private static final int TTL_SECONDS = 20;
   private static final Duration MAX_OUTAGE = Duration.ofMinutes(5);
   private static final String WAITING = " SETTINGS mutations_sync = 2, alter_sync = 2";
@@ -30,13 +31,15 @@ final class Writer {
   private final Outcomes outcomes;
   private final TimeSource time = TimeSource.system();
   private final Ledger ledger = new Ledger();
+  private final Stock stock;
   private int batchCount;
   private long transferCount;
   private long goneSeconds;
 
   /** The kinds of steps, and how many of a hundred each has. */
   enum Step {
-    INSERT(45),
+    INSERT(35),
+    SMALL_CHANGES(10),
     TRANSACTION(15),
     QUERY(20),
     UPDATE(4),
@@ -64,6 +67,7 @@ final class Writer {
     this.replicated = members.get(0) instanceof ServerMember;
     this.random = new Random(new SplittableRandom(seed + id).nextLong());
     this.outcomes = outcomes;
+    this.stock = new Stock(id, replicated, random);
   }
 
   Ledger ledger() {
@@ -87,7 +91,9 @@ final class Writer {
               create("debits", sums, "SummingMergeTree", "ORDER BY writer"),
               create("credits", sums, "SummingMergeTree", "ORDER BY writer"),
               "CREATE MATERIALIZED VIEW IF NOT EXISTS counting TO totals AS SELECT writer, count() AS amount FROM events GROUP BY writer"));
+      member.run(stock.creation());
     }
+    members.get(0).run(stock.filling());
   }
 
   /** The windows and lifetimes are short, so that files and znodes level off early. */
@@ -116,6 +122,7 @@ final class Writer {
   void take(Step step) {
     switch (step) {
       case INSERT -> insert();
+      case SMALL_CHANGES -> changeStock();
       case TRANSACTION -> transfer();
       case QUERY -> repeat(step, members, this::query);
       case UPDATE, DELETE -> mutate(step);
@@ -184,6 +191,12 @@ final class Writer {
           Step.DELETE,
           "ALTER TABLE events DROP PARTITION (%s, %s)".formatted(id, oldest) + WAITING);
       ledger.dropBefore((oldest + 1) * PARTITION_BATCHES);
+    }
+  }
+
+  private void changeStock() {
+    for (int i = 0; i < SMALL_CHANGES_PER_STEP; i++) {
+      send(Step.SMALL_CHANGES, stock.change().toArray(String[]::new));
     }
   }
 
@@ -264,10 +277,11 @@ final class Writer {
   }
 
   private void check(Member member) throws IOException {
-    for (String table : List.of("events", "totals", "debits", "credits")) {
+    for (String table : List.of("events", "totals", "debits", "credits", "stock")) {
       sync(member, table);
     }
     checkRows(member, "events");
+    stock.check(member.name() + ": " + stock.query(), member.run(stock.query()));
     String sum = "SELECT sum(amount) FROM @ WHERE writer = " + id;
     expect(member, sum.replace("@", "totals"), ledger.insertedRows());
     expect(member, sum.replace("@", "debits"), transferCount * (transferCount + 1) / 2);
