@@ -135,7 +135,10 @@ public final class BulkLoad implements AutoCloseable {
     @Override
     public PartStream fetch(ReplicaAddress address, String path, PartName part, Duration timeout) {
       throw EngineException.of(
-          ErrorCode.NO_REPLICA_HAS_PART, "a bulk loader only sends parts, and cannot fetch them");
+          ErrorCode.NO_REPLICA_HAS_PART,
+          "can't fetch part %s: this process is a bulk loader, which only sends parts;"
+              + " fetch it on a replica of the table",
+          part);
     }
   }
 
@@ -313,8 +316,15 @@ public final class BulkLoad implements AutoCloseable {
       // One that was killed counts as active until its session has timed out.
       awaitCleared(
           ErrorCode.REPLICA_ALREADY_EXISTS,
-          "wait for it, or give this one another name",
-          () -> zookeeper.get(own.active()).map(node -> "an earlier loader holds " + own.active()));
+          "wait until that loader has ended, or give this loader another replica name",
+          () ->
+              zookeeper
+                  .get(own.active())
+                  .map(
+                      node ->
+                          "an earlier loader with the same replica name is still active, and holds the"
+                              + " znode "
+                              + own.active()));
       replication.dropReplica(target.path(), target.replica());
     }
     requireServers(zookeeper, target, scheme);
@@ -437,7 +447,7 @@ public final class BulkLoad implements AutoCloseable {
   private void settle(String token, boolean reload) {
     awaitCleared(
         ErrorCode.UNKNOWN_STATUS_OF_INSERT,
-        "load again when the queues of the replicas are empty",
+        "repeat the load when system.replication_queue is empty on all replicas of the table",
         () -> ids().settle(token, reload));
   }
 

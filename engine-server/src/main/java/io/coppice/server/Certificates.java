@@ -48,7 +48,11 @@ final class Certificates extends SSLContextSpi {
     try {
       return SSLContext.getDefault();
     } catch (NoSuchAlgorithmException e) {
-      throw new EngineException(ErrorCode.SUPPORT_IS_DISABLED, "this JVM has no TLS", e);
+      throw new EngineException(
+          ErrorCode.SUPPORT_IS_DISABLED,
+          "this JVM cannot set up TLS; check its javax.net.ssl system properties, or use a"
+              + " JVM that has TLS",
+          e);
     }
   }
 

@@ -75,11 +75,16 @@ final class Shutdown {
           ? known
           : new EngineException(
               ErrorCode.LOGICAL_ERROR,
-              "stopping the server has failed: " + e.getCause(),
+              "the server did not stop cleanly, and the next start recovers what was"
+                  + " left: "
+                  + e.getCause(),
               e.getCause());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new EngineException(ErrorCode.ABORTED, "interrupted while the server was " + doing, e);
+      throw new EngineException(
+          ErrorCode.ABORTED,
+          "the wait for the server to stop was interrupted while the server was " + doing,
+          e);
     } finally {
       lock.unlock();
     }

@@ -105,7 +105,8 @@ public final class LoggedStatements {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
           "table %s would be created or replaced on only this replica of its Replicated"
-              + " database; run the statement again through a Session, so that it reaches all replicas",
+              + " database; run the statement again as SQL, in Java through a Session, so that"
+              + " it reaches all replicas",
           table.text());
     }
   }
@@ -285,8 +286,9 @@ public final class LoggedStatements {
     if (!subjects(statement).stream().allMatch(Tables.in(database))) {
       throw refused(
           ErrorCode.NOT_IMPLEMENTED,
-          "a statement cannot also rename or drop tables of another database; copy the rows with"
-              + " INSERT SELECT");
+          "a statement cannot also rename or drop tables of another database; use one"
+              + " statement for each database, and to move a table, copy its rows with INSERT"
+              + " SELECT");
     }
     DatabaseReplica replica = databases.replica(database);
     replica.prepare(limit(sender));
@@ -534,8 +536,9 @@ public final class LoggedStatements {
     if (!ofServer.matcher(path.value()).find() || !ofServer.matcher(replica.value()).find()) {
       throw refused(
           ErrorCode.INCORRECT_QUERY,
-          "the path and the replica name of a table need macros, such as {shard} and {replica},"
-              + " that tell the servers apart");
+          "the ZooKeeper path and the replica name of a table need macros that tell the"
+              + " servers apart; put {shard} into the path and {replica} into the name, or"
+              + " leave both arguments out");
     }
     return create;
   }

@@ -325,7 +325,9 @@ public final class Lookups {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new EngineException(
-          ErrorCode.QUERY_WAS_CANCELLED, "interrupted while a dictionary was loaded", e);
+          ErrorCode.QUERY_WAS_CANCELLED,
+          "the thread was interrupted while it waited for a dictionary or Join table to load",
+          e);
     }
   }
 

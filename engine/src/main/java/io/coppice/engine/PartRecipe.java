@@ -28,7 +28,7 @@ public record PartRecipe(
     if (version != VERSION) {
       throw EngineException.of(
           ErrorCode.UNKNOWN_FORMAT_VERSION,
-          "the recipe of a part import has format version %d, expected %d; use the same"
+          "the PartRecipe of this import has format version %d, expected %d; use the same"
               + " release of Coppice in all processes",
           version,
           VERSION);

@@ -669,9 +669,10 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
       if (guarded) {
         throw new EngineException(
             ErrorCode.UNKNOWN_STATUS_OF_INSERT,
-            "another insert with the same deduplication token ran at the same time, and the"
-                + " query has no fixed row order, so rows may be missing or doubled; check the"
-                + " rows of the table and its views");
+            "another insert with the same deduplication token ran at the same time, and"
+                + " the SELECT may return its rows in another order each time, so rows may be"
+                + " missing or doubled; compare the rows of the table and its views with those"
+                + " of the SELECT");
       }
       requireNoConflict(ids, result.rows() > 0);
       if (joined
@@ -717,12 +718,13 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
           && commit.hasForgottenSome(places.stream().map(written::get).toList(), own)) {
         throw new EngineException(
             ErrorCode.DUPLICATE_DATA_PART,
-            "the table recognizes only some partitions of this block as duplicates, because"
-                + " others were dropped or an earlier attempt had other partitions. A materialized"
-                + " view that needs whole blocks would count them again. Insert only the missing"
-                + " rows. Or skip this check in a synchronous insert with"
-                + " deduplicate_insert_select = 'enable_even_for_bad_queries', or store all rows"
-                + " again with deduplicate_insert = 'disable'; both can double rows");
+            "the table recognizes only some partitions of the inserted block as"
+                + " duplicates, because the others were dropped or an earlier attempt had other"
+                + " partitions. A materialized view that needs whole blocks, such as one with"
+                + " LIMIT or HAVING, would count them again. Insert only the missing rows. Or"
+                + " skip this check in a synchronous insert with deduplicate_insert_select ="
+                + " 'enable_even_for_bad_queries', or store all rows again with"
+                + " deduplicate_insert = 'disable'; both can double rows");
       }
     }
     return ids;
@@ -802,9 +804,11 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
       throw EngineException.of(
           ErrorCode.DUPLICATE_DATA_PART,
           "the table already got some of these rows from a different insert, and a"
-              + " materialized view that needs whole blocks would count them again; %s",
+              + " materialized view that needs whole blocks, such as one with LIMIT or HAVING,"
+              + " would count them again; %s",
           stored
-              ? "the table has stored the other rows, but its views lack them"
+              ? "the table has stored the other rows, but its views lack them. Add them to"
+                  + " the views' target tables with INSERT SELECT"
               : "nothing was stored. Repeat that insert unchanged and send new rows separately, or set deduplicate_insert = 'disable' to store all rows again");
     }
     if (!earlier.ofOthers().containsAll(leftOut)) {

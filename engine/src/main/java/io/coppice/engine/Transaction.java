@@ -568,7 +568,7 @@ public final class Transaction implements AutoCloseable {
         fail(
             EngineException.of(
                 ErrorCode.TIMEOUT_EXCEEDED,
-                "it was idle for longer than %s = %d",
+                "the transaction was idle for longer than %s = %d seconds",
                 ChangeKeys.COPPICE_TRANSACTION_IDLE_TIMEOUT,
                 maxIdle.toSeconds()));
       } finally {

@@ -256,7 +256,10 @@ public final class ViewRefresh {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new EngineException(
-          ErrorCode.QUERY_WAS_CANCELLED, "interrupted while a view was refreshed", e);
+          ErrorCode.QUERY_WAS_CANCELLED,
+          "the thread was interrupted while it waited for the refresh of a view;"
+              + " system.view_refreshes shows the state of the refresh",
+          e);
     }
     if (failure.isPresent()) {
       throw EngineException.of(

@@ -74,7 +74,8 @@ final class ArchiveSource implements FileSource {
         "the archive "
             + archive
             + " is damaged or incomplete, and can't be read: "
-            + reason.getMessage(),
+            + reason.getMessage()
+            + "; copy it again, or restore another backup",
         cause);
   }
 
@@ -117,7 +118,8 @@ final class ArchiveSource implements FileSource {
           || (method != ZipArchiveEntry.STORED && method != ZipArchiveEntry.DEFLATED)) {
         throw EngineException.of(
             ErrorCode.NOT_IMPLEMENTED,
-            "%s is encrypted or has compression method %d; only store and deflate are supported",
+            "%s is encrypted or has compression method %d; only store and deflate are"
+                + " supported, so unpack the archive, and restore from the directory",
             describe(entry.getName()),
             method);
       }

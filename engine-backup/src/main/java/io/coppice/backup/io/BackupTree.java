@@ -162,7 +162,8 @@ public final class BackupTree implements Closeable {
   private static EngineException changed(FileStore backup) {
     return EngineException.of(
         ErrorCode.BACKUP_ALREADY_EXISTS,
-        "a new backup has begun at %s meanwhile; try again when it has finished",
+        "the backup at %s is not removed, because another BACKUP has begun to write there"
+            + " meanwhile; try again when it has finished",
         backup.describe(""));
   }
 

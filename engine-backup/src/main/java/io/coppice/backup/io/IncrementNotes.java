@@ -192,7 +192,9 @@ public final class IncrementNotes implements Closeable {
     if (lines.size() != 3 || !lines.get(0).equals(HEADER)) {
       throw EngineException.of(
           ErrorCode.BACKUP_VERSION_NOT_SUPPORTED,
-          "%s is damaged, or a newer release wrote it: expected '%s'",
+          "%s, which records an incremental backup of this base, is damaged, or a newer"
+              + " release wrote it: expected '%s'. Use that release, or delete the file; a"
+              + " prune may then remove the base although that backup needs it",
           store.describe(note),
           HEADER);
     }

@@ -430,7 +430,8 @@ public final class BackupChain implements Closeable {
   private static EngineException damaged(Collection<Piece> pieces, String expected, String found) {
     return EngineException.of(
         ErrorCode.BACKUP_DAMAGED,
-        "%s: expected %s, found %s; take it from another backup or replica",
+        "%s: expected %s, found %s; this file of the backup is damaged, so restore"
+            + " another backup, or another replica's copy",
         pieces.stream()
             .map(piece -> piece.source().describe(piece.name()))
             .collect(Collectors.joining(" + ")),

@@ -210,7 +210,7 @@ public record RetentionRule(
         notes.removing(false);
         throw EngineException.of(
             ErrorCode.BACKUP_ALREADY_EXISTS,
-            "%s is not removed, because %s now; try again",
+            "the backup %s is not removed after all, because %s; run the prune again",
             base,
             why.get());
       }

@@ -59,6 +59,7 @@ public interface BackupHost {
       Request request, Backup statement, List<Participant> hosts) {
     throw new EngineException(
         ErrorCode.NOT_IMPLEMENTED,
-        "this host can only start backups and restores on other hosts, and holds no tables itself");
+        "this BackupHost cannot run a statement on other hosts and wait for their"
+            + " results; override its method run");
   }
 }

@@ -103,9 +103,11 @@ final class PendingLookups {
       if (read.contains(one.table().create().name())) {
         throw new EngineException(
                 ErrorCode.CANNOT_RESTORE_TABLE,
-                "the backup has an unfinished mutation whose lookup may depend on the table's"
-                    + " own rows, so it cannot be applied during the restore. With"
-                    + " coppice_skip_mutations = 1 the rows are restored as they were before that mutation")
+                "the backup has an unfinished mutation that reads a dictionary or table"
+                    + " which may depend on the restored table's own rows, so it cannot be"
+                    + " applied during the restore. Back up again when the mutation is done."
+                    + " With coppice_skip_mutations = 1 the rows are restored as they were"
+                    + " before that mutation")
             .within(RestorePlan.nothingRestored(one.source()));
       }
     }

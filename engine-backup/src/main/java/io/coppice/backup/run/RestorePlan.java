@@ -319,7 +319,7 @@ final class RestorePlan {
       if (Definitions.hasInnerTable(text) || (settings.withData() && backup.hasData(source))) {
         throw new EngineException(
             ErrorCode.NOT_IMPLEMENTED,
-            "its engine is not supported; leave it out with EXCEPT TABLES");
+            "the table's engine is not supported; leave the table out with EXCEPT TABLES");
       }
       if (missing) {
         others.put(

@@ -345,7 +345,8 @@ public interface RestoreTarget {
     if (!text.isEmpty()) {
       throw new EngineException(
           ErrorCode.NOT_IMPLEMENTED,
-          "this restore target cannot store producer positions; restore them on a server");
+          "this restore target cannot store the table's producer positions, which record"
+              + " the last rows that each writer has sent; restore the table on a server");
     }
   }
 

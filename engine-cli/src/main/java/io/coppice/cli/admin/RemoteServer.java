@@ -25,7 +25,11 @@ public record RemoteServer(URI url, String user) {
     Matcher error = ERROR.matcher(text.strip());
     return error.matches()
         ? new EngineException(ErrorCode.ofNumber(Integer.parseInt(error.group(1))), error.group(2))
-        : new EngineException(ErrorCode.NETWORK_ERROR, "the server answered: " + text.strip());
+        : new EngineException(
+            ErrorCode.NETWORK_ERROR,
+            "the server answered with an error in an unknown form; check --url and the"
+                + " server's log. The answer was: "
+                + text.strip());
   }
 
   /** Posts a statement to a route below the URL, and returns the answer. */

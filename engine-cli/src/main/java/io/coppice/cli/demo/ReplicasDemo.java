@@ -77,7 +77,8 @@ final class ReplicasDemo {
         if (!checksums("r1", r1).equals(checksums("r2", r2))) {
           throw new EngineException(
               ErrorCode.CHECKSUM_DOESNT_MATCH,
-              "the replicas have different parts, expected the same");
+              "the demo's two replicas have different parts after OPTIMIZE; please report"
+                  + " this as a bug");
         }
         say("Checksums agree");
         backUp(r1, temporary.directory().resolve("backup"));

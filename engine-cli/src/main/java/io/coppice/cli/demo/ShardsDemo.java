@@ -151,7 +151,10 @@ final class ShardsDemo {
                 Amounts.count(one + two),
                 Amounts.count(inserted, "flight")));
     if (one + two != inserted) {
-      throw new EngineException(ErrorCode.LOGICAL_ERROR, "the shards do not have each flight once");
+      throw new EngineException(
+          ErrorCode.LOGICAL_ERROR,
+          "the demo's two shards have more or fewer flights than were inserted; please report"
+              + " this as a bug");
     }
   }
 

@@ -83,7 +83,8 @@ final class PartSchemas {
     if (bytes.length > LIMIT_BYTES) {
       throw EngineException.of(
           ErrorCode.TOO_LARGE_STRING_SIZE,
-          "%s has more than the %d bytes that a CREATE TABLE may have",
+          "%s has more than the %d bytes that a CREATE TABLE may have; check that"
+              + " --schema names the right file",
           file,
           LIMIT_BYTES);
     }

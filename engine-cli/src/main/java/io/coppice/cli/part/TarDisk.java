@@ -142,8 +142,8 @@ final class TarDisk implements Disk, Closeable {
     if (!zeros) {
       throw EngineException.of(
           ErrorCode.CANNOT_READ_ALL_DATA,
-          "%s: the archive is truncated or not a tar archive: %d bytes, expected the two blocks of zeros"
-              + " that end an archive at %d",
+          "%s: the archive is truncated or not a tar archive: %d bytes, expected the two"
+              + " blocks of zeros that end an archive at %d; copy or create the archive again",
           label,
           channel.size(),
           end);

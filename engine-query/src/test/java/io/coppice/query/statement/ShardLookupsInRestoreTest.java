@@ -153,7 +153,7 @@ class ShardLookupsInRestoreTest {
         "CREATE OR REPLACE VIEW d.m AS SELECT k, v FROM d.w",
         "SELECT dictGet('d.w', 'v', 1)");
     String both = IN_USE.replace("DATABASE d", "TABLE d.j, TABLE d.t, TABLE d.z");
-    assertThatThrownBy(() -> run(both)).hasMessageContaining("Restore that table first");
+    assertThatThrownBy(() -> run(both)).hasMessageContaining("Restore that other table first");
     run(both.replace("TABLE d.t, ", ""));
     run(IN_USE.replace("DATABASE d", "TABLE d.t"));
     assertThat(run("SELECT v FROM d.t UNION ALL SELECT v FROM d.z")).isEqualTo("7\n7");

@@ -286,7 +286,8 @@ public final class HttpTransport implements PartTransport, AutoCloseable {
       if (body.read() < 0) {
         throw EngineException.of(
             ErrorCode.NO_SUCH_DATA_PART,
-            "the replica's answer is empty, which in ClickHouse 18.16 means that it has no such part");
+            "the other replica's answer is empty, which in ClickHouse 18.16 means that it"
+                + " has no such part; another replica may have the part");
       }
       body.reset();
       Matcher version = VERSION.matcher(String.valueOf(List.of(response.getHeaders("Set-Cookie"))));

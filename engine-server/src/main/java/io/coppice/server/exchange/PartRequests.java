@@ -120,7 +120,9 @@ final class PartRequests extends Handler.Abstract {
             if (served.ended().get()) {
               throw EngineException.of(
                   ErrorCode.ABORTED,
-                  "the replica with the endpoint %s stopped while it sent the part",
+                  "the replica with the endpoint %s stopped while it sent the part; the"
+                      + " part must be fetched again, from another replica or when this one is"
+                      + " back",
                   endpoint);
             }
           };

@@ -59,7 +59,11 @@ final class Bodies {
           return read;
         } catch (IOException e) {
           throw new EngineException(
-              ErrorCode.CANNOT_READ_ALL_DATA, "the request can't be read to its end: " + e, e);
+              ErrorCode.CANNOT_READ_ALL_DATA,
+              "the request can't be read to its end; check the connection, and that the"
+                  + " body is complete and compressed as the request says: "
+                  + e,
+              e);
         }
       }
     };

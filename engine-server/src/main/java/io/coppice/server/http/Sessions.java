@@ -146,7 +146,11 @@ final class Sessions {
       if (open.isPresent() && overdueNanos < FAILED_TRANSACTION_KEPT.toNanos()) {
         if (one.counted().isPresent()) {
           open.get()
-              .fail(new EngineException(ErrorCode.TIMEOUT_EXCEEDED, "its session has timed out"));
+              .fail(
+                  new EngineException(
+                      ErrorCode.TIMEOUT_EXCEEDED,
+                      "the transaction's HTTP session has timed out, because no request used it"
+                          + " within session_timeout"));
           one.session().dropTemporaryTables();
           entry.setValue(new Kept(one.session(), Optional.empty(), false, one.untilNanos()));
         }

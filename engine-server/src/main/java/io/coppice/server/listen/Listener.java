@@ -171,7 +171,10 @@ public final class Listener implements AutoCloseable {
       try {
         return connector.getResponse(request);
       } catch (Exception e) {
-        throw new EngineException(ErrorCode.NETWORK_ERROR, "a request has failed: " + e, e);
+        throw new EngineException(
+            ErrorCode.NETWORK_ERROR,
+            "an HTTP request from the server's own process got no answer: " + e,
+            e);
       }
     };
   }
@@ -210,7 +213,10 @@ public final class Listener implements AutoCloseable {
       busy.forEach(Thread::interrupt);
       server.stop();
     } catch (Exception e) {
-      throw new EngineException(ErrorCode.NETWORK_ERROR, "can't close " + connectors + ": " + e, e);
+      throw new EngineException(
+          ErrorCode.NETWORK_ERROR,
+          "the server can't close its HTTP ports " + connectors + ": " + e,
+          e);
     }
   }
 }

@@ -279,7 +279,7 @@ class StandardAltersTest {
                       "SET standard_sql = 1",
                       "ALTER TABLE t ALTER COLUMN z SET DEFAULT 6"));
       assertThatThrownBy(() -> grid.sql(grid.b, ON, "ALTER TABLE t ATTACH PARTITION tuple()"))
-          .hasMessageContaining("it was altered while");
+          .hasMessageContaining("the table was altered while a part");
       assertThat(grid.sql(grid.b, "SELECT z FROM t")).isEmpty();
     }
   }

@@ -65,7 +65,7 @@ class TransactionSimulationTest {
   @Test
   void aCommitInOneMultiForEachTableIsCaught() {
     isCaught(
-        TransactionRun.TORN + "|" + TransactionRun.TWICE + "|have some inserts of this transaction",
+        TransactionRun.TORN + "|" + TransactionRun.TWICE + "|repeat earlier inserts",
         sound ->
             new ForwardingCoordinator(sound) {
               @Override

@@ -157,8 +157,9 @@ public final class Quotas {
       if (known.size() >= MAX_COUNTS) {
         throw EngineException.of(
             ErrorCode.QUOTA_EXCEEDED,
-            "%s already tracks %d combinations of a key and an interval, which is the limit;"
-                + " retry with a new key when an interval has ended",
+            "%s already counts the usage of %d combinations of a quota key and an"
+                + " interval, which is the limit, so it accepts no new key; try again when an"
+                + " interval has ended",
             quota.described(),
             MAX_COUNTS);
       }

@@ -291,7 +291,11 @@ final class ReplicatedStore implements AccessStore {
       }
     }
     throw EngineException.of(
-        ErrorCode.KEEPER_EXCEPTION, "can't %s: ZooKeeper keeps refusing %s", what, refusal);
+        ErrorCode.KEEPER_EXCEPTION,
+        "can't %s: ZooKeeper keeps refusing the request %s; try again, and if it still"
+            + " fails, check that znode",
+        what,
+        refusal);
   }
 
   private List<Op> ops(Seen seen, Map<UUID, Optional<Entity>> changes) {

@@ -481,8 +481,9 @@ final class AlterRules {
         if (draft.at(name).isPresent() && !added.contains(name)) {
           throw EngineException.of(
               ErrorCode.BAD_ARGUMENTS,
-              "column %s already exists: expressions added to the sorting key may use only"
-                  + " columns that the same ALTER adds",
+              "can't add the existing column %s to the sorting key: expressions added to"
+                  + " the sorting key may use only columns that the same ALTER adds; copy the"
+                  + " rows into a new table instead",
               name);
         }
         if (addedWithDefault.contains(name)) {

@@ -93,8 +93,8 @@ public record PendingDefaults(
     if (command.isPresent()) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "%s would change what an unfinished mutation of table %s stores; wait until"
-              + " system.mutations shows that the mutation is done",
+          "%s would change the values that an unfinished mutation of table %s writes;"
+              + " wait until system.mutations shows that the mutation is done",
           command.get().text(),
           before.name());
     }

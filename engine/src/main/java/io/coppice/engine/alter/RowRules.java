@@ -130,7 +130,8 @@ public final class RowRules {
     if (obstacle.isPresent()) {
       throw EngineException.of(
           ErrorCode.CANNOT_UPDATE_COLUMN,
-          "column %s can't be updated: column %s is computed from it and %s",
+          "column %s can't be updated: column %s is computed from it and %s; insert the"
+              + " changed rows, and delete the old ones",
           changed,
           made.name(),
           obstacle.get());
@@ -178,8 +179,9 @@ public final class RowRules {
         if (sorting || computed && TableDependencies.of(table).fixedColumns().contains(name)) {
           throw EngineException.of(
               ErrorCode.CANNOT_UPDATE_COLUMN,
-              "can't materialize column %s: it is used in a key, and new values could leave"
-                  + " the rows out of order",
+              "can't materialize column %s: it is used in a key, and new values could"
+                  + " leave the rows out of order; to compute it again, copy the other columns"
+                  + " into a new table",
               name);
         }
         if (!computed) {
@@ -197,7 +199,8 @@ public final class RowRules {
                   why -> {
                     throw EngineException.of(
                         ErrorCode.CANNOT_UPDATE_COLUMN,
-                        "column %s can't be computed again: it %s",
+                        "column %s can't be computed again: it %s; to get new values,"
+                            + " insert the rows from their source into a new table",
                         name,
                         why);
                   });

@@ -139,7 +139,8 @@ final class BackupRoutes {
       if (queue.broken().files() > 0) {
         throw EngineException.of(
             ErrorCode.DISTRIBUTED_BROKEN_BATCH_FILES,
-            "the spool has %d undeliverable file(s) in broken/, and coppice spool list shows why",
+            "the spool has %d undeliverable file(s) in broken/, and the command 'coppice"
+                + " spool list' shows why",
             queue.broken().files());
       }
     }

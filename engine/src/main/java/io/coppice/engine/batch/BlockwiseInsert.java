@@ -120,8 +120,9 @@ public final class BlockwiseInsert implements StorageInsert {
       }
       throw EngineException.of(
           ErrorCode.TOO_MANY_ROWS_OR_BYTES,
-          "table %s deduplicates inserts, so it needs an id for each block of this batch"
-              + " from a Distributed table; the sender retries with smaller batches by itself",
+          "table %s deduplicates inserts, so it refuses a batch from a Distributed table"
+              + " that lacks a deduplication id for each block; nothing needs to be done,"
+              + " because the sender retries with smaller batches",
           route.table().name().text());
     }
     BlockIds ids = BlockIds.parse(text);

@@ -86,7 +86,7 @@ record CatalogAlters(
     } catch (IOException e) {
       throw new EngineException(
           ErrorCode.CANNOT_READ_FROM_FILE_DESCRIPTOR,
-          "can't read the former names of view "
+          "can't read the file that tracks the renamed tables of view "
               + view.name().text()
               + ": "
               + IoFailures.describe(e),

@@ -369,7 +369,8 @@ public record Dependents(
               .contains(table.name())) {
         throw EngineException.of(
             ErrorCode.ALTER_OF_COLUMN_IS_FORBIDDEN,
-            "table %s: %s: %s reads the column in a lookup; change or drop that first",
+            "table %s: %s: %s reads the column with joinGet; change or drop that table or"
+                + " view first",
             table.name().text(),
             command.text(),
             user.name().text());

@@ -139,7 +139,7 @@ public final class Workloads {
             require(
                 !other.parent().equals(Optional.of(name)),
                 name,
-                "is the parent of " + other.name());
+                "is the parent of " + other.name() + "; drop that workload first");
           }
           store(name, Optional.empty());
         });

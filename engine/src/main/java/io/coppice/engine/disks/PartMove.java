@@ -99,7 +99,7 @@ public final class PartMove {
         throw new EngineException(
             ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION,
             ("the move of part %s failed; the part is intact, but a restart may find it on"
-                    + " either disk: %s")
+                    + " either disk. Check the target disk: %s")
                 .formatted(name, IoFailures.describe(e)),
             e);
       }

@@ -454,8 +454,9 @@ public final class DistributedStorage implements ManagedStorage, DistributedTabl
       if (repair.hasMissed(paths(brokenFiles()))) {
         throw new EngineException(
             ErrorCode.BAD_ARGUMENTS,
-            "more spool files have become undeliverable since brokenRows read them, so"
-                + " nothing was dropped; read the broken rows again first");
+            "more spool files have become undeliverable since the last SELECT from the"
+                + " table function brokenRows, so nothing was dropped; read the broken rows"
+                + " again first");
       }
       for (Spool spool : spools) {
         spool.dropBrokenRows();

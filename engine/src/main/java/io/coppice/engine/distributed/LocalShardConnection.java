@@ -100,7 +100,8 @@ public final class LocalShardConnection implements ShardConnection {
       throw EngineException.of(
           ErrorCode.INCORRECT_DATA,
           "the rows for the local shard came with a statement that is not an INSERT into"
-              + " a table: %s",
+              + " a table, so their spool file may be damaged; insert them again from their"
+              + " source. The statement is: %s",
           request.query());
     }
     InsertRoute table = tables.insertRoute(statement.table().get().in(database));

@@ -100,9 +100,9 @@ public final class BlockOrigins {
   private EngineException damaged() {
     return EngineException.of(
         ErrorCode.CORRUPTED_DATA,
-        "%s is damaged, or a newer release wrote it: expected a list of origins in"
-            + " format version 1. Use that release, or delete the file; views may then get the"
-            + " rows of a retried insert twice",
+        "%s is damaged, or a newer release wrote it: expected the deduplication records"
+            + " of materialized views in format version 1. Use that release, or delete the"
+            + " file; views may then get the rows of a retried insert twice",
         table.directory().describe(FILE));
   }
 }

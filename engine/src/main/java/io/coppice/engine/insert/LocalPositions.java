@@ -87,7 +87,10 @@ public final class LocalPositions implements PositionStore {
         } catch (IOException e) {
           throw new EngineException(
               ErrorCode.CANNOT_READ_FROM_FILE_DESCRIPTOR,
-              "can't read the producers of " + table.name().text() + ": " + IoFailures.describe(e),
+              "can't read the file with the producer positions of table "
+                  + table.name().text()
+                  + ": "
+                  + IoFailures.describe(e),
               e);
         }
       }
@@ -298,7 +301,9 @@ public final class LocalPositions implements PositionStore {
       throw new EngineException(
           ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION,
           ("table %s: the disk failed while producer positions were changed, and again"
-                  + " while the change was being undone, so the change may take effect after a restart: %s")
+                  + " while the change was being undone, so the change may take effect after a"
+                  + " restart. Repair the disk, and check system.coppice_producers after the"
+                  + " restart: %s")
               .formatted(table.name().text(), IoFailures.describe(failure)),
           failure);
     }

@@ -304,8 +304,8 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
       if (obstacle.isPresent()) {
         throw EngineException.of(
             ErrorCode.ABORTED,
-            "can't delete from %s until a merge has removed the duplicate rows that its"
-                + " engine ignores: %s",
+            "can't delete from the Join table %s: a merge must first remove its rows with"
+                + " duplicate keys, and that merge cannot run now: %s",
             name().text(),
             obstacle.get());
       }

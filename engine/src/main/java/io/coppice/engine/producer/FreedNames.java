@@ -155,9 +155,9 @@ public final class FreedNames {
     if (!head.lookingAt()) {
       throw EngineException.of(
           ErrorCode.CORRUPTED_DATA,
-          "%s is damaged, or a newer release wrote it: expected the producers of a former"
-              + " table in format version 1. Use that release, or delete the file and state the"
-              + " positions with SYSTEM SET PRODUCER",
+          "%s is damaged, or a newer release wrote it: expected the producer positions of"
+              + " a dropped or renamed table in format version 1. Use that release, or delete"
+              + " the file and set each position with SYSTEM SET PRODUCER",
           disk.describe(path));
     }
     return new Stored(

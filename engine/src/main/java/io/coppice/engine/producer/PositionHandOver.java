@@ -264,7 +264,10 @@ public final class PositionHandOver {
     SortedMap<String, Position> positions = replica.positions().znodes().of(session, from.paths());
     if (session.get(from.paths().metadata()).isEmpty()) {
       throw EngineException.of(
-          ErrorCode.BAD_ARGUMENTS, "can't copy the producers of %s: no table has that path", path);
+          ErrorCode.BAD_ARGUMENTS,
+          "can't copy producer positions from the ZooKeeper path %s: no table has that"
+              + " path; see zookeeper_path in system.replicas of a server",
+          path);
     }
     copy(table, positions, PositionKey.Source.idOfReplicated(from.paths()), true);
   }
@@ -307,11 +310,12 @@ public final class PositionHandOver {
               if (!conflicts.isEmpty()) {
                 throw EngineException.of(
                     ErrorCode.BAD_ARGUMENTS,
-                    "can't copy the producers to %s: it already has producers with the names %s, so"
-                        + " it would drop rows of the copied ones as duplicates. Continue the copied"
-                        + " producers under new names, and remove the old names at their source with"
-                        + " SYSTEM DROP PRODUCER. If a name means the same producer in both tables, state"
-                        + " its position in both with SYSTEM SET PRODUCER",
+                    "can't copy producer positions to table %s: it already has producers"
+                        + " with the names %s, so it would drop rows of the copied ones as"
+                        + " duplicates. Let the copied producers write under new names, and"
+                        + " remove the old names at their source with SYSTEM DROP PRODUCER. If"
+                        + " a name means the same producer in both tables, set its position in"
+                        + " both with SYSTEM SET PRODUCER",
                     table.name().text(),
                     conflicts);
               }
@@ -347,7 +351,9 @@ public final class PositionHandOver {
     if (!unknown.isEmpty()) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "can't copy the producers to %s: the positions of %s are unknown there. State them first with SYSTEM SET PRODUCER",
+          "can't copy producer positions to table %s: the positions of the producers %s"
+              + " are unknown there, as system.coppice_producers shows; set them first with"
+              + " SYSTEM SET PRODUCER",
           table.name().text(),
           unknown);
     }

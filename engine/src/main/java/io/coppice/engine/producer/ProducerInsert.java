@@ -79,8 +79,9 @@ public final class ProducerInsert implements StorageInsert {
     if (settings.withoutViews() && tree.positions().isEmpty()) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "a producer that writes to %s cannot ignore the errors of its views, because"
-              + " only the views' targets store its position; set materialized_views_ignore_errors = 0",
+          "a producer that writes to %s cannot ignore the errors of that table's"
+              + " materialized views, because only their target tables remember which rows it"
+              + " has sent; set materialized_views_ignore_errors = 0",
           tree.table().name().text());
     }
     tree.tops().forEach(top -> AbstractMergeTreeStorage.of(top.table()).inserts().admit(settings));

@@ -73,7 +73,9 @@ public final class ProducerState {
   private EngineException unknown(String why, Position position) {
     return error(
         ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION,
-        "%s. The last known position is %s. After a RESTORE or a loss the right one may be lower. Find it, and state it with %s"
+        ("%s. The last known position is %s, but after a RESTORE or lost rows the right"
+                + " one may be lower. Find the sequence number of the first row that the table"
+                + " lacks, and put that number into %s")
             .formatted(
                 why,
                 position.sequence(),
@@ -140,8 +142,8 @@ public final class ProducerState {
     if (epoch() > sequence.epoch()) {
       throw error(
           ErrorCode.INVALID_TRANSACTION,
-          ("this writer's epoch %s is fenced by the epoch %s of a newer writer"
-                  + " with the same name; this writer must stop")
+          ("this writer, with the epoch %s, is fenced: a newer writer with the epoch %s"
+                  + " has taken over the producer's name, so this writer must stop")
               .formatted(sequence.epoch(), epoch()));
     }
     requireNoRowsSkipped();

@@ -376,7 +376,8 @@ final class ReplicaStore implements LocalTable {
             () ->
                 EngineException.of(
                     ErrorCode.NO_SUCH_DATA_PART,
-                    "table %s: one of the source parts %s was replaced or dropped meanwhile",
+                    "table %s: the merge or mutation of the parts %s is abandoned,"
+                        + " because one of them was replaced or dropped meanwhile",
                     table.name().text(),
                     sources));
   }

@@ -85,7 +85,7 @@ public final class ReplicatedPartitions {
     if (partition instanceof PartitionId.All || partition instanceof PartitionId.Part) {
       throw EngineException.of(
           ErrorCode.SUPPORT_IS_DISABLED,
-          "table %s: expected one partition, found %s",
+          "table %s: this statement does not accept %s; name one partition",
           table.name().text(),
           partition.text());
     }
@@ -314,7 +314,9 @@ public final class ReplicatedPartitions {
       if (damage.isPresent()) {
         throw replica.error(
             ErrorCode.CORRUPTED_DATA,
-            "can't attach detached/%s, and nothing was attached: %s",
+            "can't attach detached/%s, and nothing was attached: %s. Attach it on a"
+                + " replica that has an intact copy, or give its rows up with DROP DETACHED"
+                + " PART",
             detached,
             damage.get());
       }
@@ -390,7 +392,8 @@ public final class ReplicatedPartitions {
         .isEmpty()) {
       throw replica.error(
           ErrorCode.UNFINISHED,
-          "it was altered while a part that lacks a column was attached; repeat the statement for the parts that are still detached");
+          "the table was altered while a part that lacks one of its columns was being"
+              + " attached; repeat the statement for the parts that are still detached");
     }
   }
 

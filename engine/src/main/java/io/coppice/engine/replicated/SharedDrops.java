@@ -109,8 +109,9 @@ public final class SharedDrops {
     if (lines.size() != 3 || !lines.get(0).equals(HEAD)) {
       throw EngineException.of(
           ErrorCode.UNKNOWN_FORMAT_VERSION,
-          "the record of the drop is damaged, or a newer release wrote it: expected '%s'"
-              + " and two more lines",
+          "the file that records the DROP TABLE is damaged, or a newer release wrote it:"
+              + " expected '%s' and two more lines. Use that release, or delete the file; the"
+              + " table's objects may then stay in the bucket",
           HEAD);
     }
     ObjectDisk objects =
@@ -122,7 +123,9 @@ public final class SharedDrops {
                 () ->
                     EngineException.of(
                         ErrorCode.UNKNOWN_DISK,
-                        "disk %s, which holds the table's objects, is no longer configured as an S3 disk",
+                        "disk %s, which holds the table's objects, is no longer"
+                            + " configured as an S3 disk; configure it again, so that they can"
+                            + " be deleted",
                         lines.get(1)));
     Replication.Place place = resources.replication().orElseThrow().place(lines.get(2));
     if (DroppedObjects.delete(

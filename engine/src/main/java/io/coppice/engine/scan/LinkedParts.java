@@ -71,7 +71,9 @@ public final class LinkedParts implements AutoCloseable {
     } catch (FileSystemException | UnsupportedOperationException e) {
       throw new EngineException(
           ErrorCode.CANNOT_OPEN_FILE,
-          "can't hold the parts of a scan by hard links in %s: %s; run as the directory's owner, or read it without a lease"
+          ("can't hold the parts of a scan by hard links in %s: %s; run as the directory's"
+                  + " owner, or use ScanCatalog.ofDirectoryWithoutLease, with which a merge can"
+                  + " make the scan fail")
               .formatted(root.resolve(DIRECTORY), e),
           e);
     }

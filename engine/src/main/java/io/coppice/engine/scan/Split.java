@@ -116,7 +116,10 @@ public final class Split implements Serializable {
     } catch (IOException e) {
       throw new EngineException(
           ErrorCode.CANNOT_READ_FROM_FILE_DESCRIPTOR,
-          "can't serialize the " + this + ": " + IoFailures.describe(e),
+          "can't serialize the "
+              + this
+              + "; check the table's disks, and plan the scan again: "
+              + IoFailures.describe(e),
           e);
     }
   }

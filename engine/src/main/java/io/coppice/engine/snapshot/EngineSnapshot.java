@@ -273,12 +273,16 @@ public final class EngineSnapshot implements AutoCloseable {
       if (ofRestore) {
         throw new EngineException(
             ErrorCode.CANNOT_RESTORE_TABLE,
-            "a dictionary or Join table reads a table whose RESTORE is unfinished. Restore"
-                + " that table first, and then restore this table in a separate statement");
+            "the table to restore needs a dictionary or Join table that depends on"
+                + " another table, whose RESTORE is unfinished. Restore that other table first,"
+                + " and then this table in a separate statement");
       }
       throw new EngineException(
           ErrorCode.CANNOT_RESTORE_TABLE,
-          "a row policy, a definer's view, a dictionary or a materialized view needs a table whose RESTORE was unfinished when the statement or its transaction began. Try again after the RESTORE, or after SYSTEM ABANDON RESTORE");
+          "the statement uses a row policy, a view with a DEFINER, a dictionary or a"
+              + " materialized view that needs a table whose RESTORE was unfinished when the"
+              + " statement or its transaction began. Try again after the RESTORE, or after"
+              + " SYSTEM ABANDON RESTORE; system.coppice_status lists unfinished restores");
     }
   }
 

@@ -431,7 +431,8 @@ public final class Mutations {
           throw new EngineException(
               ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION,
               ("mutation %s is killed, but a power cut may bring it back, because the disk"
-                      + " keeps failing: %s")
+                      + " keeps failing. Repair the disk, and check system.mutations after the next"
+                      + " restart: %s")
                   .formatted(mutation.file(), IoFailures.describe(e)),
               e);
         }
@@ -488,7 +489,9 @@ public final class Mutations {
       if (first.isPresent()) {
         throw EngineException.of(
             ErrorCode.NOT_IMPLEMENTED,
-            "part %s has not yet applied %s, which is not supported here; let ClickHouse finish it",
+            "part %s still waits for the mutation %s, whose commands Coppice does not"
+                + " support; open the data directory with ClickHouse, and let it finish the"
+                + " mutation",
             part,
             first.get().file());
       }

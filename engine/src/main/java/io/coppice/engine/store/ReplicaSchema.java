@@ -35,7 +35,10 @@ public record ReplicaSchema(CreateTable create, TableDefinition definition, Sche
     } catch (IOException e) {
       throw new EngineException(
           ErrorCode.CANNOT_READ_FROM_FILE_DESCRIPTOR,
-          "can't read the version of part " + part.name() + ": " + IoFailures.describe(e),
+          "can't read metadata_version.txt of part "
+              + part.name()
+              + "; check the disk: "
+              + IoFailures.describe(e),
           e);
     }
     // An ALTER in the way of 18.16 leaves no commands: the columns tell.

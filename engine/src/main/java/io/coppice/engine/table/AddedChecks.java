@@ -53,7 +53,8 @@ public final class AddedChecks {
         if (mutating) {
           throw EngineException.of(
               ErrorCode.BAD_ARGUMENTS,
-              "table %s has an unfinished mutation, which may violate the new constraint %s; see system.mutations",
+              "table %s has an unfinished mutation, which may violate the new constraint"
+                  + " %s; wait until system.mutations shows that the mutation is done",
               table.name().text(),
               add.constraint().name());
         }

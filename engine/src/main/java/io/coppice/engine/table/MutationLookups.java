@@ -145,9 +145,9 @@ public final class MutationLookups {
         held.loaded.remove(name, rows);
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
-            "the rows of %s have changed since the mutation first read them, so parts would"
-                + " get inconsistent values; load the former rows again, or continue with the new"
-                + " ones by setting the table's %s = 1",
+            "the rows of the dictionary or Join table %s have changed since the mutation"
+                + " first read them, so parts would get inconsistent values; load its former"
+                + " rows again, or set the mutated table's setting %s = 1 to accept that",
             name,
             MergeKeys.MUTATIONS_ALLOW_CHANGED_DICTIONARIES);
       }

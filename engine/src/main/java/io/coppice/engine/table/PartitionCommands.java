@@ -484,7 +484,9 @@ public final class PartitionCommands {
       } catch (IOException | EngineException e) {
         throw new EngineException(
             ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION,
-            "the parts of table %s are dropped, but ClickHouse and earlier releases would still read those in %s: %s"
+            ("the parts of table %s are dropped, but some are still on disk, and"
+                    + " ClickHouse and earlier releases would still read those that %s lists. Do"
+                    + " not open the data directory with them until that file is gone: %s")
                 .formatted(table.name().text(), list.file(), e.getMessage()),
             e);
       } finally {

@@ -73,8 +73,9 @@ public record RowIds(boolean stored, boolean keepsOffsets) {
     if (outdated(table)) {
       throw EngineException.of(
           ErrorCode.ABORTED,
-          "table %s: part %s is written again, because lightweight updates were enabled"
-              + " meanwhile and need its row ids",
+          "table %s: the new part %s is abandoned, because lightweight updates were"
+              + " enabled meanwhile and need it to store _block_number and _block_offset; the"
+              + " work is repeated later",
           table.name().text(),
           result);
     }

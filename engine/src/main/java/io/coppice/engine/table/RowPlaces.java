@@ -120,8 +120,8 @@ public final class RowPlaces {
       if (!using(places()).isEmpty()) {
         throw refusal(
             ErrorCode.NOT_IMPLEMENTED,
-            "a replica may rewrite parts after the subquery",
-            "Choose the rows by their keys");
+            "another replica may merge or mutate parts after the subquery has read them",
+            "Select the rows by their key columns instead");
       }
       return settings;
     }
@@ -172,7 +172,7 @@ public final class RowPlaces {
         .anyMatch(part -> !Patches.of(part, patches, Long.MAX_VALUE).isEmpty())) {
       throw refusal(
           ErrorCode.NOT_IMPLEMENTED,
-          "a part has yet to be rewritten for a lightweight UPDATE",
+          "a part must first be rewritten for an earlier lightweight UPDATE",
           "Run ALTER TABLE … APPLY PATCHES first");
     }
   }
@@ -262,7 +262,7 @@ public final class RowPlaces {
       throw refusal(
           steps.get(0).table(),
           ErrorCode.NOT_IMPLEMENTED,
-          "another command may rewrite the parts first",
+          "an earlier command of this ALTER may rewrite the parts first",
           "Send the commands as two statements");
     }
   }
@@ -283,7 +283,7 @@ public final class RowPlaces {
     if (!using(columns).isEmpty()) {
       throw refusal(
           ErrorCode.NOT_IMPLEMENTED,
-          "another command would rewrite the parts first",
+          "another command of this statement would rewrite the parts first",
           "Send the commands as two statements");
     }
   }
@@ -312,14 +312,15 @@ public final class RowPlaces {
                     || (!keepsIds && uses(one, table.definition(), IDS)))) {
       throw refusal(
           ErrorCode.NOT_IMPLEMENTED,
-          "a transaction rewrites parts for each command",
-          "Use virtual columns only in the transaction's first command");
+          "in a transaction, each DELETE or UPDATE command rewrites the parts",
+          "Use virtual columns only in the first such command");
     }
     if (movedAdded && !settings.containsKey(SEEN) && !using(IDS).isEmpty()) {
       throw refusal(
           ErrorCode.NOT_IMPLEMENTED,
-          "the transaction has rewritten rows that it added",
-          "Choose the rows by their keys");
+          "an earlier DELETE or UPDATE of this transaction has moved rows that the"
+              + " transaction inserted",
+          "Select the rows by their key columns instead");
     }
   }
 
@@ -335,7 +336,7 @@ public final class RowPlaces {
     return new Overtaken(
         refusal(
             ErrorCode.ABORTED,
-            "an insert, a merge or a mutation changes the parts after the subquery",
+            "an insert, a merge or a mutation changes the parts after the subquery has read them",
             "Run the statement again when that has ended"));
   }
 

@@ -1277,7 +1277,8 @@ public final class TableMutations {
       if (!mutations.has(run.numbers())) {
         throw EngineException.of(
             ErrorCode.ABORTED,
-            "table %s: a mutation was killed while it was applied to part %s",
+            "table %s: the mutation of part %s is abandoned, because KILL MUTATION has"
+                + " stopped it; the part stays as it was",
             table.name().text(),
             run.source());
       }
@@ -1285,8 +1286,9 @@ public final class TableMutations {
           && !MergeSurvey.awaitedByPlace(table, table.present(), List.of(run.source())).isEmpty()) {
         throw EngineException.of(
             ErrorCode.ABORTED,
-            "table %s: the new part %s is abandoned, because a mutation needs the name of"
-                + " its source part; the work is repeated later",
+            "table %s: the new part %s is abandoned, because a waiting mutation selects"
+                + " rows of its source part by a virtual column such as _part; the work is"
+                + " repeated later",
             table.name().text(),
             run.result());
       }

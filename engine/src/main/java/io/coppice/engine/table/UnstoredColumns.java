@@ -280,8 +280,8 @@ public final class UnstoredColumns {
     boolean computed = column.expression().isPresent();
     return EngineException.of(
         computed ? ErrorCode.NOT_IMPLEMENTED : ErrorCode.CANNOT_INSERT_NULL_IN_ORDINARY_COLUMN,
-        "a row of table %s has no value for the new column %s, %s; rows that were"
-            + " written without the column need a constant default for it",
+        "a row of table %s has no value for the new column %s, %s; give the column a"
+            + " constant DEFAULT, which rows that were written without it can use",
         table.text(),
         column.name(),
         computed ? "whose default is not constant" : "which is NOT NULL");

@@ -212,9 +212,10 @@ final class AddedIds {
               && holders.stream().anyMatch(part -> changed.covering(part).isPresent())) {
             throw EngineException.of(
                 ErrorCode.DUPLICATE_DATA_PART,
-                "table %s already has this insert, and the transaction has changed or deleted"
-                    + " some of its rows. Deduplication would drop the insert, so those rows would not"
-                    + " come back; set deduplicate_insert = 'disable' to store all its rows again",
+                "this insert repeats an earlier insert into table %s, and the transaction"
+                    + " has changed or deleted some of that insert's rows. Deduplication would"
+                    + " drop the insert, so those rows would not come back; set"
+                    + " deduplicate_insert = 'disable' to store all its rows again",
                 writes.table.name().text());
           }
           table.reveal(holders);

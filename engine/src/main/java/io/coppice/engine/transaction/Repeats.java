@@ -50,10 +50,11 @@ final class Repeats {
     if (dropped && stored && unnamed && !allowed) {
       throw EngineException.of(
           ErrorCode.DUPLICATE_DATA_PART,
-          "the tables already have some inserts of this transaction, and deduplication"
-              + " would store only the others. Give each insert an insert_deduplication_token"
-              + " and each table a deduplication window, set deduplicate_insert = 'disable' to"
-              + " store all rows, or set %s = 1 to store only the new ones",
+          "some inserts of this transaction repeat earlier inserts, so deduplication"
+              + " would skip them and store only the others. Give each insert an"
+              + " insert_deduplication_token and each table a deduplication window, set"
+              + " deduplicate_insert = 'disable' to store all rows, or set %s = 1 to store only"
+              + " the new ones",
           ChangeKeys.COPPICE_ALLOW_PARTIAL_TRANSACTIONS);
     }
   }

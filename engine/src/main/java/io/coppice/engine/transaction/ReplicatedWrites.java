@@ -94,7 +94,10 @@ final class ReplicatedWrites {
     if (bytes > requestLimitBytes - requestLimitBytes / 16) {
       throw EngineException.of(
           ErrorCode.LIMIT_EXCEEDED,
-          "the deduplication ids of the transaction do not fit into one ZooKeeper request of %d bytes; send more rows in each insert, use a producer, or set deduplicate_insert = 'disable'",
+          "the transaction has too many inserts: their deduplication ids do not fit into"
+              + " one ZooKeeper request of %d bytes; send more rows in each insert, number the"
+              + " rows with a producer, or set deduplicate_insert = 'disable', with which a"
+              + " retry stores its rows twice",
           requestLimitBytes);
     }
   }

@@ -39,8 +39,9 @@ public final class TransactionErrors {
     return EngineException.of(
         ErrorCode.DUPLICATE_DATA_PART,
         "nothing is committed: the transaction skipped an insert as a duplicate, but"
-            + " table %s no longer remembers that insert. If its rows were dropped, run the"
-            + " transaction again. Otherwise run it without that insert",
+            + " table %s no longer remembers that insert. Check whether the table still has"
+            + " that insert's rows. If they were dropped, run the transaction again. Otherwise"
+            + " run it without that insert",
         table.text());
   }
 

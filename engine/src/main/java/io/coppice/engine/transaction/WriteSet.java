@@ -517,9 +517,11 @@ public final class WriteSet {
         if (feeds(source, target) && target.accumulates()) {
           throw EngineException.of(
               ErrorCode.DUPLICATE_DATA_PART,
-              "table %s cannot keep the token of an insert whose rows the transaction has"
-                  + " removed, so a retry would feed its views twice. Remove the rows after the"
-                  + " commit, insert without insert_deduplication_token, or set %s = 1 to accept that risk",
+              "the transaction has removed the rows of one of its inserts, so table %s"
+                  + " cannot remember that insert's deduplication token, and a retry would send"
+                  + " the rows to its materialized views twice. Remove the rows after the"
+                  + " commit, insert without insert_deduplication_token, or set %s = 1 to"
+                  + " accept that risk",
               source.table.name().text(),
               ChangeKeys.COPPICE_ALLOW_PARTIAL_TRANSACTIONS);
         }

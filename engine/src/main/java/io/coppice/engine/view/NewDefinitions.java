@@ -52,8 +52,8 @@ public final class NewDefinitions {
     } else if (create.source().isPresent()) {
       throw EngineException.of(
           ErrorCode.LOGICAL_ERROR,
-          "table %s: CREATE TABLE … AS SELECT cannot run through this method, which does"
-              + " not plan queries; run it through a Session",
+          "table %s: CREATE TABLE … AS SELECT cannot run through this Java method, which"
+              + " does not execute queries; run it with Session.execute",
           create.table());
     }
     if (whole.engine().isEmpty()) {

@@ -19,8 +19,8 @@ public record PlannedLookup(CreateTable create) implements StoredObjects, Stored
     if (join ? !SmallEngines.isAnyJoin(create) : create.dictionary().isEmpty()) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "the backup's table %s is used as a %s, but is not one; check the name in the"
-              + " definition that uses it",
+          "a definition in the backup uses the backup's table %s as a %s, but it is not"
+              + " one; leave the table with that definition out with EXCEPT TABLES",
           create.name().text(),
           join ? "Join table" : "dictionary");
     }

@@ -380,7 +380,9 @@ public final class ViewDefinitions {
     if (query instanceof Query.Union) {
       throw new EngineException(
           ErrorCode.QUERY_IS_NOT_SUPPORTED_IN_MATERIALIZED_VIEW,
-          "a UNION has no single source; create a view for each SELECT, all TO one table");
+          "the query of a materialized view cannot be a UNION, because the view gets the"
+              + " inserts of only one table; create a view for each SELECT, all with the same"
+              + " TO table");
     }
     Optional<TableName> first =
         QueryTables.of(query)
