@@ -51,7 +51,10 @@ public final class CoppiceSchemaFactory implements SchemaFactory {
     if (!given.contains(known.get(0)) || !known.containsAll(given)) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "schema %s has the operands %s; for a directory they must be among %s, for a backup among %s, and the first of each list is required",
+          "schema %s has the operands %s, but one is unknown, or a required one is"
+              + " missing. To read a data directory, give the operand directory, and only"
+              + " operands of %s. To read a backup, give the operand backup, and only operands"
+              + " of %s",
           name,
           given,
           OF_DIRECTORY,

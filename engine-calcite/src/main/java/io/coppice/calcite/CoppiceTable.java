@@ -155,7 +155,8 @@ final class CoppiceTable extends AbstractQueryableTable
         ErrorCode.NOT_IMPLEMENTED,
         "Calcite can only INSERT into table "
             + name
-            + "; update and delete rows with Coppice's own SQL");
+            + "; update and delete rows through a connection of Coppice's own JDBC driver, or"
+            + " a Session");
   }
 
   @Override

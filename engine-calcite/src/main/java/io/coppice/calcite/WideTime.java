@@ -223,8 +223,9 @@ final class WideTime {
       throw EngineException.of(
           ErrorCode.VALUE_IS_OUT_OF_RANGE_OF_DATA_TYPE,
           "the time %s has digits below a millisecond, which Calcite cannot keep here."
-              + " With jdbc:calcite-coppice: write CAST(x AS TIMESTAMP(3)). Or set the schema's"
-              + " fineTimes to text, which keeps the digits, or to cut, which drops them",
+              + " Set the schema's operand fineTimes to 'text', which keeps the digits, or to"
+              + " 'cut', which drops them. On a jdbc:calcite-coppice: connection you can also"
+              + " write CAST(x AS TIMESTAMP(3))",
           format(NANOS_DIGITS).format(time));
     }
     return time.toEpochMilli();

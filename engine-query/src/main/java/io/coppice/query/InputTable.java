@@ -95,7 +95,8 @@ public final class InputTable {
     if (batches.stream().map(VectorSchemaRoot::getSchema).distinct().count() != 1) {
       throw EngineException.of(
           ErrorCode.INCOMPATIBLE_COLUMNS,
-          "the blocks of table %s do not all have the same columns",
+          "the input table %s needs at least one Arrow batch, and all its batches must"
+              + " have the same columns",
           name);
     }
     return new InputTable(

@@ -231,7 +231,8 @@ public final class InsertBatch {
           && !StandardValues.haveSameValues(column.type(), now.type())) {
         throw EngineException.of(
             ErrorCode.ABORTED,
-            "column %s has another type than when the batch began; add the rows to a new batch",
+            "the type of column %s was altered after this insert batch began; add the rows"
+                + " again to a new batch",
             now.name());
       }
     }

@@ -388,8 +388,8 @@ public final class Session {
         && data.read() >= 0) {
       throw new EngineException(
           ErrorCode.NOT_IMPLEMENTED,
-          "with standard_sql, the rows of VALUES cannot be both in the text and in a"
-              + " stream; send them one way only");
+          "with standard_sql, an INSERT that has rows after VALUES cannot take more rows"
+              + " from an input stream; put all rows into the statement, or all into the stream");
     }
     InputStream all =
         item.data().isEmpty() || item.data().get().isEmpty()

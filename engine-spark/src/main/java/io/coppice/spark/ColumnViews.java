@@ -268,7 +268,8 @@ final class ColumnViews {
           if (names[number & mask] == null) {
             throw EngineException.of(
                 ErrorCode.UNKNOWN_ELEMENT_OF_ENUM,
-                "column %s has the number %d, which is not a value of its Enum type",
+                "column %s has the number %d, which is not a value of its Enum type; add a name"
+                    + " for that number to the type with ALTER TABLE … MODIFY COLUMN",
                 vector.getName(),
                 number);
           }

@@ -168,7 +168,9 @@ final class PartsWrite implements BatchWrite {
     if (rowCount != built.rowCount()) {
       throw EngineException.of(
           ErrorCode.CORRUPTED_DATA,
-          "the parts of task %s have %d rows, expected %d; nothing was committed",
+          "the parts that a Spark task wrote to %s have %d rows, expected %d; nothing was"
+              + " committed. Check that the driver and all executors share the staging"
+              + " directory, and run the write again",
           built.directory(),
           rowCount,
           built.rowCount());

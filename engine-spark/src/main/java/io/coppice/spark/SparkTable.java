@@ -144,7 +144,8 @@ final class SparkTable implements SupportsRead, SupportsWrite, SupportsMetadataC
         || now.get().nullable() && !field.nullable()) {
       throw EngineException.of(
           ErrorCode.INCOMPATIBLE_COLUMNS,
-          "the query expects the column %s, and table %s has %s; load the table again, without a schema",
+          "the DataFrame expects the column %s, but table %s has %s: the table was"
+              + " altered, or the given schema is wrong; load the table again, without a schema",
           field.toDDL(),
           name(),
           now.map(StructField::toDDL).orElse("none of that name"));

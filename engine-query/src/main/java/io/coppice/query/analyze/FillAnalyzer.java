@@ -93,7 +93,9 @@ final class FillAnalyzer {
     }
     if (axes.size() > 1 && axes.stream().anyMatch(axis -> axis.staleness() != null)) {
       throw new EngineException(
-          ErrorCode.NOT_IMPLEMENTED, "STALENESS is not supported with several filled columns");
+          ErrorCode.NOT_IMPLEMENTED,
+          "STALENESS is not supported with several filled columns; leave it out, or use"
+              + " WITH FILL on one column only");
     }
     Map<Integer, TypedExpression> interpolated = new HashMap<>();
     order.stream()

@@ -201,8 +201,9 @@ final class Memberships {
     if (!Effects.isRepeatable(value)) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "%s is not deterministic, and would be computed again for each member of the"
-              + " list; compute it in a subquery",
+          "%s is not deterministic, and would be computed again for each element of the"
+              + " array that it is compared with; compute it as a column of a subquery, and"
+              + " compare that column",
           value.text());
     }
     Set<String> taken = new HashSet<>(columns);

@@ -219,7 +219,8 @@ public final class QueryPlanner {
         || QueryKeys.OFFSET.in(context.settings()) > 0) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "%s is not supported together with WITH TIES, or with the settings limit and offset",
+          "%s is not supported together with WITH TIES, or with the settings limit and"
+              + " offset; set it to 0, or use a plain LIMIT",
           QueryKeys.EXACT_ROWS_BEFORE_LIMIT);
     }
     QueryPlanner names = with(select.with());
@@ -292,8 +293,8 @@ public final class QueryPlanner {
     if (!(body instanceof Select select)) {
       throw new EngineException(
           ErrorCode.NOT_IMPLEMENTED,
-          "another server has asked for an intermediate stage of a UNION, which is not"
-              + " supported; put the UNION into a subquery");
+          "a UNION cannot be the outermost query that another server sends to this shard"
+              + " for partial results; write SELECT * FROM (… UNION …)");
     }
     StagedSelect staged;
     try (Analysis analysis = new Analysis(false)) {

@@ -75,9 +75,10 @@ final class ShardJoins {
     }
     throw new EngineException(
         ErrorCode.NOT_IMPLEMENTED,
-        "a RIGHT, FULL or ANY INNER join whose right side is the same for all shards"
-            + " must run on the initiator, which can't join the shards' local tables; write"
-            + " GLOBAL for each join, or put the other joins into a subquery");
+        "this distributed query mixes two kinds of joins: a RIGHT, FULL or ANY INNER"
+            + " join, which must run on the initiator, and a join with the shards' local"
+            + " tables, which must run on the shards; write GLOBAL for each join, or put the"
+            + " joins with local tables into a subquery");
   }
 
   private static boolean marksRight(Context context, Join.Table join) {

@@ -423,8 +423,9 @@ public record Context(
           .isPresent()) {
         throw EngineException.of(
             ErrorCode.DATABASE_ACCESS_DENIED,
-            "the query of %s runs without a user, so it may not read %s; put the rows into a"
-                + " table, or give a dictionary the source FILE or HOST",
+            "the query of %s runs in the background without a user, so it may not read %s;"
+                + " load the rows into a table and query that. A dictionary can also use"
+                + " SOURCE(FILE(…)), or a source with HOST",
             owner.text(),
             what);
       }

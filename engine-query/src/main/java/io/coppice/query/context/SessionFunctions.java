@@ -76,8 +76,9 @@ public final class SessionFunctions {
     if (!context.userName().equals(context.ownUserName())) {
       throw new EngineException(
           ErrorCode.NOT_IMPLEMENTED,
-          "the current roles are unknown on a shard, and on a host that runs an ON CLUSTER"
-              + " statement; read this view directly, or define it over the Distributed table");
+          "currentRoles() and similar functions are not supported on a shard or in an ON"
+              + " CLUSTER statement, where the user's roles are unknown; if a view calls one,"
+              + " query that view directly, or define it over the Distributed table");
     }
     return cast(
         text(

@@ -47,8 +47,9 @@ public record TableScope(
     if (filters.contains(filter)) {
       throw EngineException.of(
           ErrorCode.TOO_DEEP_RECURSION,
-          "additional_table_filters: %s reads a table that it filters; give the outer table an"
-              + " alias, and filter that",
+          "the condition %s in additional_table_filters has a subquery on the table that"
+              + " it filters, so it would apply to itself without end; give the table an alias"
+              + " in the query, and use that alias as the key in additional_table_filters",
           condition);
     }
     return new TableScope(

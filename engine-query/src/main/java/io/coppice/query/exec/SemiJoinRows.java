@@ -225,7 +225,7 @@ public final class SemiJoinRows extends ColumnRows {
               if (closed) {
                 throw new EngineException(
                     ErrorCode.QUERY_WAS_CANCELLED,
-                    "the query ended while the subquery of IN was being read");
+                    "the query was cancelled or closed while the subquery of IN was being read");
               }
               members.add(keys, new int[0], 0);
             });

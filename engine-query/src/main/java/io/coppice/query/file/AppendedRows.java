@@ -145,8 +145,8 @@ record AppendedRows(
     if (found) {
       throw EngineException.of(
           ErrorCode.CANNOT_APPEND_TO_FILE,
-          "can't append to %s: it is written with %s, and the new rows would not be; write"
-              + " another file, or set %s = 1 to overwrite it",
+          "can't append to %s: the file uses %s, but the new rows would be written"
+              + " differently; write another file, or set %s = 1 to overwrite it",
           file,
           form,
           FileKeys.ENGINE_FILE_TRUNCATE_ON_INSERT);

@@ -326,7 +326,8 @@ public final class FileWriters implements AutoCloseable {
           e instanceof EngineException known
               ? known.code()
               : ErrorCode.CANNOT_WRITE_TO_FILE_DESCRIPTOR,
-          "%s; %s files of the failed insert could not be removed again: %s"
+          ("%s; rows of the failed insert remain in %s files, so check those before you"
+                  + " retry. The first: %s")
               .formatted(e.getMessage(), left.size(), left.get(0)),
           e);
     }

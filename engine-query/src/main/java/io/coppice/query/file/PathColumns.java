@@ -243,7 +243,8 @@ final class PathColumns {
     } catch (RefusedValue e) {
       throw new EngineException(
           ErrorCode.TYPE_MISMATCH,
-          "the value in a directory name %s=… is not a valid %s: %s"
+          ("the value in a directory name %s=… is not a valid %s: %s; give that column"
+                  + " another type in the structure, or rename the directory")
               .formatted(key, type.text(), e.getMessage()));
     }
   }

@@ -257,11 +257,13 @@ public final class InsertQuery {
     if (needing.isPresent() && keeping.isPresent()) {
       throw EngineException.of(
           ErrorCode.TYPE_MISMATCH,
-          "the target's column %s has the type that this release infers from the files,"
-              + " but its column %s has the type that earlier releases inferred; %s",
+          "the column types that are inferred from the files have changed in this"
+              + " release, and the target table fits neither set of rules: its column %s needs"
+              + " the new ones, and its column %s the former ones; give the table function a"
+              + " structure, or choose the rules with %s = 0 or 1",
           needing.get(),
           keeping.get(),
-          WAY_OUT);
+          FormatKeys.COPPICE_FORMER_SCHEMA_INFERENCE.name());
     }
     return keeping.isEmpty()
         && (needing.isPresent()

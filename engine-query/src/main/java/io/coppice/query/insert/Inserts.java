@@ -92,8 +92,8 @@ public final class Inserts {
     if (insert.function().isPresent() && sequence().isPresent()) {
       throw new EngineException(
           ErrorCode.NOT_IMPLEMENTED,
-          "a table function cannot take a producer's rows, because it stores no positions;"
-              + " write them to a table");
+          "INSERT INTO FUNCTION does not support the coppice_producer settings; leave"
+              + " them out, or insert into a table");
     }
     if (insert.function().isPresent()) {
       return new InsertResult(new FunctionInserts(context, insert, data).run(), List.of(), 0, 0, 0);
@@ -323,7 +323,8 @@ public final class Inserts {
     if (producer.isEmpty() || first.isEmpty()) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "the insert of a producer needs both %s and %s",
+          "an insert with any of the coppice_producer settings needs both %s and %s; set"
+              + " both, or leave all of them out",
           InsertKeys.COPPICE_PRODUCER,
           InsertKeys.COPPICE_PRODUCER_SEQUENCE);
     }
@@ -332,8 +333,10 @@ public final class Inserts {
             || FormatKeys.INPUT_FORMAT_ALLOW_ERRORS_RATIO.in(settings) > 0)) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "a row that is skipped for an error would shift the producer's sequence numbers;"
-              + " name a column that holds them in %s",
+          "an insert with coppice_producer numbers its rows by their position, so it"
+              + " cannot skip bad rows; set input_format_allow_errors_num and"
+              + " input_format_allow_errors_ratio to 0, or name a column that holds the"
+              + " sequence numbers in %s",
           InsertKeys.COPPICE_PRODUCER_SEQUENCE_COLUMN);
     }
     return Optional.of(new ProducerSequence(producer, epoch, first.get(), column));

@@ -111,7 +111,8 @@ final class PlanNames {
           ErrorCode.NOT_IMPLEMENTED,
           "ClickHouse can merge the results of Coppice shards only if IN and subqueries"
               + " are in WHERE, PREWHERE or HAVING, outside of aggregate functions; found "
-              + expression.text());
+              + expression.text()
+              + ". Rewrite the query, or send it to a Coppice server");
     }
     return call(
         call,
@@ -149,7 +150,9 @@ final class PlanNames {
           || !(typeOf(arrays.get(i), outer).storage() instanceof DataType.ArrayType array)) {
         throw EngineException.of(
             ErrorCode.NOT_IMPLEMENTED,
-            "%s cannot be sent to a shard: each parameter of its lambda needs an array as argument",
+            "%s is not supported in a query that ClickHouse sends to a Coppice shard,"
+                + " because a parameter of its lambda does not come from an array; pass arrays,"
+                + " or send the query to a Coppice server",
             call.text());
       }
       bound.put(lambda.parameters().get(i), array.element());

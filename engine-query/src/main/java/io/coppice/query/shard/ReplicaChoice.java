@@ -141,8 +141,8 @@ final class ReplicaChoice {
       chosen.flatMap(Chosen::client).ifPresent(NativeClient::close);
       throw EngineException.of(
           ErrorCode.ABORTED,
-          "%s cannot take the query over: a partition is moving between shards; run it"
-              + " again, or set %s = 0 to accept missing or doubled rows",
+          "the query cannot fail over to %s, because a partition is moving between"
+              + " shards; run the query again, or set %s = 0 to accept missing or doubled rows",
           describe(chosen.get().replica()),
           ClusterKeys.MAX_REPLICA_DELAY_FOR_DISTRIBUTED_QUERIES);
     }

@@ -90,8 +90,8 @@ public record StagedSelect(Select select, List<String> names) {
   private static EngineException refused(Request request, String where) {
     return EngineException.of(
         ErrorCode.NOT_IMPLEMENTED,
-        "another server has asked this shard to run a query up to the stage %s, which"
-            + " is not supported %s",
+        "another server has asked this shard for partial results of a query (stage %s),"
+            + " which is not supported %s; rewrite the query, or send it to a Coppice server",
         request.stage(),
         where);
   }

@@ -271,7 +271,9 @@ final class ProjectionChoice {
     if (!tables.isEmpty() && settings.forced() && names.isEmpty()) {
       throw EngineException.of(
           ErrorCode.PROJECTION_NOT_USED,
-          "no projection of %s answers the query, which force_optimize_projection requires",
+          "no projection of %s answers the query, which force_optimize_projection"
+              + " requires; add a projection that fits the query, or set"
+              + " force_optimize_projection = 0",
           tables.get(0).name());
     }
     if (!(tables.isEmpty() && names.isEmpty())
@@ -279,7 +281,9 @@ final class ProjectionChoice {
         && !names.contains(settings.forcedName())) {
       throw EngineException.of(
           ErrorCode.INCORRECT_DATA,
-          "the query does not read projection %s, which force_optimize_projection_name requires",
+          "the query does not read projection %s, which force_optimize_projection_name"
+              + " requires; check the name and that the query fits the projection, or leave"
+              + " that setting out",
           settings.forcedName());
     }
   }

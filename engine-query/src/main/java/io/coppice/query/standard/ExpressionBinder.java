@@ -782,9 +782,9 @@ final class ExpressionBinder {
     if (!afterGrouping) {
       throw EngineException.of(
           ErrorCode.ILLEGAL_AGGREGATION,
-          "an aggregate function uses only the columns of an outer query, so it belongs"
-              + " to that query, and is not allowed in its FROM, WHERE or GROUP BY; move the"
-              + " subquery to SELECT or HAVING");
+          "a subquery in FROM, WHERE or GROUP BY has an aggregate function that uses only"
+              + " columns of the outer query, which is not allowed there; aggregate a column of"
+              + " the subquery's own table, or move the subquery to SELECT or HAVING");
     }
     return forSubquery(aggregate);
   }

@@ -98,8 +98,9 @@ public final class ViewSources {
       if (!local || source(create(context, view)).isEmpty()) {
         throw EngineException.of(
             ErrorCode.NOT_IMPLEMENTED,
-            "view %s uses column %s, and would truncate the values of its new type; drop the"
-                + " view, change the type, and create the view again",
+            "the type change is refused: view %s uses column %s and keeps its old type, so"
+                + " it would truncate the values; drop the view, change the type, and create the"
+                + " view again",
             view.text(),
             column);
       }
@@ -218,7 +219,8 @@ public final class ViewSources {
         || !QueryTables.of(same).all().equals(QueryTables.of(body(stored)).all())) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "its original CREATE statement would now read other tables or columns");
+          "the view's original CREATE statement would now read other tables or columns"
+              + " than when the view was created");
     }
     return same;
   }

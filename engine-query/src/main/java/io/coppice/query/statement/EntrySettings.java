@@ -52,8 +52,9 @@ public final class EntrySettings {
             // ClickHouse may have applied it already, and its text does not tell.
             throw EngineException.of(
                 ErrorCode.NOT_IMPLEMENTED,
-                "setting %s is not supported in a DDL entry of ClickHouse; write the definition"
-                    + " out, without relying on that setting",
+                "setting %s is not supported in a DDL statement that a ClickHouse server has"
+                    + " queued; run the statement there with the setting at its default, and write"
+                    + " what you need into the definition itself",
                 name);
           }
           if (!OF_USERS.contains(name)

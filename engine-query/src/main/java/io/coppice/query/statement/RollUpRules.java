@@ -66,8 +66,9 @@ final class RollUpRules {
         throw EngineException.of(
             ErrorCode.BAD_TTL_EXPRESSION,
             "TTL GROUP BY computes new values for the key column %s, which could move rows"
-                + " out of order; remove that assignment. With %s = 1 the rule is kept, and only"
-                + " the groups that stay in their partition and order are aggregated",
+                + " out of order; remove that assignment from SET. With %s = 1 the rule is"
+                + " accepted, but groups whose partition or sort position would change are not"
+                + " aggregated",
             set.column(),
             ChangeKeys.ALLOW_SUSPICIOUS_TTL_EXPRESSIONS);
       }

@@ -120,14 +120,15 @@ public final class UpsertStatements {
         || context.snapshot().transaction().isEmpty()) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "%s is standard SQL; SET %s = 1",
+          "%s is supported only in standard SQL mode; run SET %s = 1 first",
           upsert.form().words(),
           QueryKeys.STANDARD_SQL);
     }
     if (new Inserts(context).namesRows()) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "%s is never deduplicated, so it cannot have %s or a producer; leave them out",
+          "%s is never deduplicated, so it does not support %s or the coppice_producer"
+              + " settings; leave them out",
           upsert.form().words(),
           InsertKeys.INSERT_DEDUPLICATION_TOKEN);
     }

@@ -271,7 +271,7 @@ class StandardWritesTest {
   void rowsInAStreamAreNotIgnored() throws IOException {
     run("CREATE TABLE t (a INT)");
     assertThatThrownBy(() -> session.execute("INSERT INTO t VALUES (1)", stream(", (2)")))
-        .hasMessageContaining("in a stream");
+        .hasMessageContaining("cannot take more rows from an input stream");
     session.execute("INSERT INTO t VALUES (3)", stream("")).close();
     session.execute("INSERT INTO t VALUES", stream("(4)")).close();
     assertThat(numbers("SELECT a FROM t ORDER BY a")).containsExactly(3, 4);
@@ -479,7 +479,7 @@ class StandardWritesTest {
     InsertBatch batch = session.prepare("INSERT INTO t VALUES (?)").batch();
     run("ALTER TABLE t ALTER COLUMN v SET DATA TYPE DECIMAL(18, 3)");
     batch.add(1.256);
-    assertThatThrownBy(batch::execute).hasMessageContaining("has another type");
+    assertThatThrownBy(batch::execute).hasMessageContaining("the type of column v was altered");
     assertThat(numbers("SELECT 1 FROM t")).isEmpty();
   }
 
