@@ -22,7 +22,9 @@ public final class SequentialName {
       if (i < 0 || nameOrPath.charAt(i) < '0' || nameOrPath.charAt(i) > '9') {
         throw EngineException.of(
             ErrorCode.UNEXPECTED_ZOOKEEPER_ERROR,
-            "expected a sequential node in ZooKeeper, whose name ends with ten digits, found '%s'",
+            "the name of the znode '%s' does not end with ten digits, as that of a"
+                + " sequential node must; check whether another program has created it in"
+                + " ZooKeeper",
             nameOrPath);
       }
       number = 10 * number + (nameOrPath.charAt(i) - '0');

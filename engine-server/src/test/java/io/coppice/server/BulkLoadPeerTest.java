@@ -124,7 +124,7 @@ class BulkLoadPeerTest {
       shard.server.sql("ALTER TABLE t DETACH PARTITION 3");
       shard.server.sql("ALTER TABLE t ATTACH PARTITION 3");
       assertThatThrownBy(() -> load(shard, file))
-          .hasMessageContaining("part 3_0_0_0 of an earlier load");
+          .hasMessageContaining("loaded before, but its part 3_0_0_0 is no longer in the table");
       assertThat(load(shard, file, true).rows()).isEqualTo(1);
       shard.server.sql("DROP TABLE t");
       assertThat(shard.children("/")).doesNotContain("t");

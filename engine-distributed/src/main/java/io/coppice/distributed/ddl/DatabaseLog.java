@@ -204,7 +204,8 @@ final class DatabaseLog {
     if (!Cancellation.current().await(freed, LOCK_LIMIT, attempt)) {
       throw EngineException.of(
           ErrorCode.UNFINISHED,
-          "the statement was not queued, because another replica holds %s; try again",
+          "the statement was not queued, because another replica is running a DDL"
+              + " statement and holds the lock %s; try again",
           lock());
     }
     return taken.get(0);

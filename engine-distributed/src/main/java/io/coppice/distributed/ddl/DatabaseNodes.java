@@ -259,7 +259,8 @@ public record DatabaseNodes(String root) {
       if (attempt >= MAX_ATTEMPTS) {
         throw EngineException.of(
             ErrorCode.UNEXPECTED_ZOOKEEPER_ERROR,
-            "ZooKeeper keeps refusing to add the replica %s: %s",
+            "ZooKeeper keeps refusing to add the replica %s: %s; wait until any DROP of"
+                + " this replica or its database has finished, and try again",
             own,
             refused.map(one -> one.reason().name()).orElse("it is being dropped"));
       }

@@ -373,7 +373,8 @@ public final class DatabaseReplica {
                         "this replica of database "
                             + parts.database()
                             + " is stuck: "
-                            + now.get().error().getMessage(),
+                            + now.get().error().getMessage()
+                            + "; see docs/operations/troubleshooting.md#a-replicated-database-is-stuck",
                         now.get().error());
                   }
                   return false;

@@ -784,8 +784,8 @@ final class DatabaseWorker {
       throw new Refusal(
           EngineException.of(
               ErrorCode.UNFINISHED,
-              "another replica has just run entry %s of the database's log, so this replica"
-                  + " cannot skip it",
+              "entry %s of the database's log has failed on this replica, and cannot be"
+                  + " skipped, because another replica has just run it; this replica retries it",
               name));
     }
   }

@@ -89,7 +89,8 @@ record DdlContext(
   static EngineException unexpected(String what, MultiResult.Refused refused) {
     return EngineException.of(
         ErrorCode.UNEXPECTED_ZOOKEEPER_ERROR,
-        "ZooKeeper refused to %s: %s",
+        "ZooKeeper refused to %s: %s; if this repeats, check that no other program"
+            + " changes these znodes or their ACLs",
         what,
         refused.reason());
   }

@@ -316,8 +316,9 @@ public record DdlEntry(
     static EngineException expected(String what) {
       return EngineException.of(
           ErrorCode.CANNOT_PARSE_INPUT_ASSERTION_FAILED,
-          "malformed DDL entry: expected %s; the entry in ZooKeeper is damaged, or a"
-              + " newer release wrote it",
+          "malformed DDL entry: expected %s. The entry in ZooKeeper is damaged, or a"
+              + " newer release wrote it; if other hosts run a newer release, upgrade this"
+              + " server",
           what);
     }
   }

@@ -409,8 +409,9 @@ public final class DdlStatements {
           .anyMatch(later -> mayOverlap(host, alter.table(), later, own))) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
-            "ON CLUSTER would run %s after the commands that follow it; send them as two"
-                + " statements, or set %s = 1 to accept the other order",
+            "ON CLUSTER would run %s after the commands that follow it in this ALTER; send"
+                + " it first, in a statement of its own. With %s = 1 it runs last, and can miss"
+                + " or delete rows that those commands have changed",
             own.text(),
             ChangeKeys.COPPICE_ALLOW_ROW_LOSS);
       }

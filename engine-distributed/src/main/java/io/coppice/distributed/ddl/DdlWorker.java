@@ -214,7 +214,9 @@ final class DdlWorker {
       registered = Optional.empty();
       throw EngineException.of(
           ErrorCode.KEEPER_EXCEPTION,
-          "the queue of ON CLUSTER statements, %s, was deleted from ZooKeeper",
+          "the queue of ON CLUSTER statements, %s, was deleted from ZooKeeper. This"
+              + " server creates it again; repeat the statements that were waiting on the hosts"
+              + " that have not run them",
           context.config().path());
     }
     List<String> names = DdlContext.entries(queue.get().children());

@@ -157,7 +157,9 @@ final class QueueProgress {
   private EngineException deleted() {
     return EngineException.of(
         ErrorCode.KEEPER_EXCEPTION,
-        "the znode %s, which records this server's progress, was deleted from ZooKeeper",
+        "the znode %s, which records how far this server has run the queued DDL"
+            + " statements, was deleted from ZooKeeper; if this repeats, check that no other"
+            + " program deletes it",
         path);
   }
 

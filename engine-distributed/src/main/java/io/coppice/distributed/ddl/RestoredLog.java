@@ -40,8 +40,9 @@ record RestoredLog(DatabaseWorker.Parts parts, Coordinator session, QueueProgres
         if (children.equals(before)) {
           throw EngineException.of(
               ErrorCode.KEEPER_EXCEPTION,
-              "can't mark the unfinished log entry %s as given up after ZooKeeper was"
-                  + " restored: ZooKeeper refuses the change",
+              "ZooKeeper was restored from a copy in which the DDL statement %s is"
+                  + " unfinished, and now refuses to cancel that statement; if this repeats, check"
+                  + " that no other program changes these znodes or their ACLs",
               path(name));
         }
       }

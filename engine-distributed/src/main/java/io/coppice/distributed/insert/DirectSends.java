@@ -146,7 +146,9 @@ final class DirectSends {
               .orElseGet(
                   () ->
                       new EngineException(
-                          ErrorCode.LOGICAL_ERROR, "sending rows to a shard was interrupted"));
+                          ErrorCode.LOGICAL_ERROR,
+                          "sending rows to a shard was interrupted by an internal error, and the shard"
+                              + " may have stored some of them; see the server's log"));
       EngineException error =
           sends.size() == 1
               ? first

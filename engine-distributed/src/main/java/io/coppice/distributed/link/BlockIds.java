@@ -55,7 +55,8 @@ public record BlockIds(List<String> tokens) {
   private static EngineException malformed() {
     return EngineException.of(
         ErrorCode.BAD_ARGUMENTS,
-        "setting %s is malformed, expected '%s' and URL-encoded tokens separated by commas",
+        "setting %s is malformed, expected '%s' and URL-encoded tokens separated by"
+            + " commas; only Distributed tables set it, so leave it out of your own inserts",
         SETTING,
         VERSION);
   }

@@ -72,7 +72,12 @@ public final class NativeConnector implements ShardConnector, AutoCloseable {
     try {
       return SSLContext.getDefault();
     } catch (NoSuchAlgorithmException e) {
-      throw new EngineException(ErrorCode.SUPPORT_IS_DISABLED, "this JVM has no TLS", e);
+      throw new EngineException(
+          ErrorCode.SUPPORT_IS_DISABLED,
+          "can't connect securely to a replica of the cluster, because this JVM cannot"
+              + " set up TLS; check its javax.net.ssl properties and their key store and trust"
+              + " store",
+          e);
     }
   }
 

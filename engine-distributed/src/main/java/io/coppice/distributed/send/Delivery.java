@@ -224,7 +224,10 @@ public final class Delivery {
 
   private void requireNotAborted() {
     if (aborted) {
-      throw new EngineException(ErrorCode.ABORTED, "sending rows to the shard was aborted");
+      throw new EngineException(
+          ErrorCode.ABORTED,
+          "sending rows to the shard was aborted, because the insert has ended or the"
+              + " Distributed table is being closed; the shard may have stored some of them");
     }
   }
 

@@ -252,7 +252,11 @@ final class Sender {
 
   private synchronized void requireOpen() {
     if (closed) {
-      throw EngineException.of(ErrorCode.ABORTED, "%s: the table was closed meanwhile", path());
+      throw EngineException.of(
+          ErrorCode.ABORTED,
+          "the rows queued in %s cannot be sent, because the Distributed table was"
+              + " dropped, detached or closed meanwhile",
+          path());
     }
   }
 

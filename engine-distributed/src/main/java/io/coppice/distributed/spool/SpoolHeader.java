@@ -139,7 +139,10 @@ public record SpoolHeader(
     }
     if (!header.query.startsWith("INSERT INTO ")) {
       throw EngineException.of(
-          ErrorCode.INCORRECT_DATA, "%s is not a spool file: it does not hold an INSERT", file);
+          ErrorCode.INCORRECT_DATA,
+          "%s is not a spool file: it does not hold an INSERT; if it is a damaged spool"
+              + " file, insert its rows again from their source",
+          file);
     }
     return header;
   }

@@ -180,7 +180,8 @@ public final class ZooKeeperData {
         || !found.acl().equals(acl(expected))) {
       throw EngineException.of(
           ErrorCode.CORRUPTED_DATA,
-          "the imported znode %s differs from ZooKeeper's",
+          "the import has failed its check: the imported znode %s differs from"
+              + " ZooKeeper's; keep using ZooKeeper, and report this as a bug",
           path.isEmpty() ? "/" : path);
     }
     children.forEach(child -> verify(tree, path + "/" + child));

@@ -124,7 +124,12 @@ public final class Handoff implements Replica.Listener, Member {
           } catch (RuntimeException | Error e) {
             // The clients may have missed a change, so they must not read on.
             stop(
-                new EngineException(ErrorCode.KEEPER_EXCEPTION, "the keeper has stopped: " + e, e));
+                new EngineException(
+                    ErrorCode.KEEPER_EXCEPTION,
+                    "the keeper has stopped after an internal error: "
+                        + e
+                        + "; restart it, and report this as a bug",
+                    e));
           }
         });
     publishSoon();

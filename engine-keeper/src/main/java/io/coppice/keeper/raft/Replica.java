@@ -356,7 +356,9 @@ public final class Replica implements Member {
     if (consensus.hasTerminated()) {
       throw EngineException.of(
           ErrorCode.KEEPER_EXCEPTION,
-          "member %d was removed from its ensemble, or Raft has failed",
+          "keeper member %d has stopped, because it was removed from its ensemble, or"
+              + " Raft has failed; if it was not replaced on purpose, read its log and restart"
+              + " it",
           config.id());
     }
     Membership now = consensus.members();
@@ -636,7 +638,11 @@ public final class Replica implements Member {
             ? engine
             : new EngineException(
                 ErrorCode.KEEPER_EXCEPTION,
-                "the keeper in " + disk.describe("") + " has stopped: " + cause,
+                "the keeper in "
+                    + disk.describe("")
+                    + " has stopped: "
+                    + cause
+                    + "; remove the cause, and restart it",
                 cause);
     if (cause instanceof DigestMismatchException mismatch) {
       try {

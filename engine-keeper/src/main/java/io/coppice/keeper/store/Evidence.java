@@ -65,7 +65,11 @@ public record Evidence(Snapshot snapshot, Entry entry, byte[] command) {
               SnapshotFile.read(disk, TREE, SnapshotFile.Digest.COMPUTE), entry, entry.command));
     } catch (MalformedPacketException e) {
       throw EngineException.of(
-          ErrorCode.CORRUPTED_DATA, "cannot read %s: %s", disk.describe(ENTRY), e.getMessage());
+          ErrorCode.CORRUPTED_DATA,
+          "cannot read %s, the keeper's record of a digest mismatch: %s; compare a"
+              + " snapshot file instead",
+          disk.describe(ENTRY),
+          e.getMessage());
     }
   }
 

@@ -64,7 +64,10 @@ public final class Salvage {
     }
     throw EngineException.of(
         ErrorCode.CORRUPTED_DATA,
-        "no usable snapshot leads to the newest changelog, that of %s; leave that directory out to give up the writes that only it has. %s",
+        "the keeper's data cannot be rebuilt: no usable snapshot leads to the newest"
+            + " changelog, which is in %s. Add the directory of another member, or leave that"
+            + " directory out, which loses the writes that only it has. The directories"
+            + " failed as follows: %s",
         newest.disk().describe(""),
         String.join("; ", problems));
   }
@@ -72,7 +75,10 @@ public final class Salvage {
   /** Follows a directory's own log until the newest one continues it, and then that one. */
   private static Snapshot replayed(Directory own, LogContents newest) throws IOException {
     if (own.disk().exists(Evidence.DIRECTORY)) {
-      throw new EngineException(ErrorCode.CHECKSUM_DOESNT_MATCH, "its tree has diverged");
+      throw new EngineException(
+          ErrorCode.CHECKSUM_DOESNT_MATCH,
+          "this member's znodes have diverged from the other members', so its snapshot is"
+              + " not used");
     }
     Snapshot at = new Snapshots(own.disk(), true, true).recover(own.log());
     Iterator<Entry> entries = own.log().after(at).iterator();
@@ -83,7 +89,7 @@ public final class Salvage {
       if (!entries.hasNext() || at.index() >= newest.baseIndex()) {
         throw EngineException.of(
             ErrorCode.CORRUPTED_DATA,
-            "the newest changelog does not continue its entry %d",
+            "the newest changelog does not continue from this member's log entry %d",
             at.index());
       }
       at = applied(at, entries.next(), own.log());
@@ -103,7 +109,7 @@ public final class Salvage {
         && stamp.digest() != tree.digest()) {
       throw EngineException.of(
           ErrorCode.CHECKSUM_DOESNT_MATCH,
-          "its tree has another digest than entry %d says",
+          "this member's znodes do not match the digest in log entry %d",
           entry.index());
     }
     return new Snapshot(entry.index(), entry.term(), Membership.INITIAL, tree);

@@ -148,7 +148,8 @@ public final class Snapshots {
     } else if (!disk.exists(file.full().path())) {
       throw EngineException.of(
           ErrorCode.CORRUPTED_DATA,
-          "the snapshot %s needs %s, which is missing",
+          "the snapshot %s holds only the changes since the full snapshot %s, which is"
+              + " missing",
           disk.describe(file.path()),
           file.full().path());
     }
@@ -170,7 +171,7 @@ public final class Snapshots {
     if (!Key.of(snapshot).equals(expected)) {
       throw EngineException.of(
           ErrorCode.CORRUPTED_DATA,
-          "the snapshot %s holds %s, expected %s",
+          "the snapshot %s is damaged or was renamed: it holds %s, expected %s",
           disk.describe(path),
           Key.of(snapshot),
           expected);

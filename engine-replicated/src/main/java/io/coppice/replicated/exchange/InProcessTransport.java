@@ -46,7 +46,9 @@ public final class InProcessTransport implements PartTransport {
     if (endpoint == null) {
       throw EngineException.of(
           ErrorCode.NETWORK_ERROR,
-          "part %s cannot be fetched: replica %s at %s:%d does not run in this process",
+          "part %s cannot be fetched: replica %s at %s:%d is not running in this JVM, and"
+              + " this engine reaches only replicas in the same JVM; start that replica here,"
+              + " or connect the replicas over the network",
           part,
           replicaPath,
           address.host(),
@@ -68,7 +70,8 @@ public final class InProcessTransport implements PartTransport {
       if (endpoints.get(place) != this) {
         throw EngineException.of(
             ErrorCode.NETWORK_ERROR,
-            "replica %s stopped while it sent a part",
+            "replica %s stopped while it sent a part; the part can be fetched again once a"
+                + " replica that has it is running",
             place.replicaPath());
       }
       try {
@@ -82,7 +85,11 @@ public final class InProcessTransport implements PartTransport {
     EngineException failed(IOException e) {
       return new EngineException(
           ErrorCode.NETWORK_ERROR,
-          "replica " + place.replicaPath() + " failed to send a part: " + e);
+          "replica "
+              + place.replicaPath()
+              + " failed to send a part: "
+              + e
+              + "; check the disk of that replica");
     }
   }
 

@@ -78,7 +78,8 @@ public final class PartSender implements PartStream {
                 () ->
                     EngineException.of(
                         ErrorCode.NO_SUCH_DATA_PART,
-                        "the replica that was asked has no part %s",
+                        "part %s cannot be fetched, because the sending replica does not have it; it"
+                            + " may have been merged or dropped meanwhile",
                         part));
     boolean listed = false;
     try {

@@ -97,7 +97,10 @@ public final class SimPartTransport implements PartTransport {
     String what = "fetching " + part + " from " + replicaPath;
     if (drawn(Fault.DROP)) {
       happened(Fault.DROP);
-      throw EngineException.of(ErrorCode.NETWORK_ERROR, "%s: no connection", what);
+      throw EngineException.of(
+          ErrorCode.NETWORK_ERROR,
+          "%s has failed: the connection was refused (a simulated fault)",
+          what);
     }
     return new Transfer(
         inner.fetch(address, replicaPath, part, receiveTimeout), what, receiveTimeout);
@@ -129,10 +132,16 @@ public final class SimPartTransport implements PartTransport {
       if (due(Fault.STALL, sizeBytes)) {
         time.pause(timeout);
         throw EngineException.of(
-            ErrorCode.SOCKET_TIMEOUT, "%s: nothing came for %d ms", what, timeout.toMillis());
+            ErrorCode.SOCKET_TIMEOUT,
+            "%s has timed out: no data arrived for %d ms (a simulated fault)",
+            what,
+            timeout.toMillis());
       }
       if (due(Fault.CUT, sizeBytes)) {
-        throw EngineException.of(ErrorCode.NETWORK_ERROR, "%s: the connection broke", what);
+        throw EngineException.of(
+            ErrorCode.NETWORK_ERROR,
+            "%s has failed: the connection broke (a simulated fault)",
+            what);
       }
       sent.read(target, sizeBytes);
       if (due(Fault.CORRUPT, sizeBytes)) {

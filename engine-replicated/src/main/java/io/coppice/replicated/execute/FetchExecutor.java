@@ -295,7 +295,11 @@ final class FetchExecutor {
   void requireWanted(QueueEntry entry) {
     tenure.requireGoing();
     if (entry.cancelled()) {
-      throw replica.error(ErrorCode.ABORTED, "%s was cancelled", entry);
+      throw replica.error(
+          ErrorCode.ABORTED,
+          "the replication queue entry %s was cancelled while it ran;"
+              + " system.replication_queue shows whether it is retried",
+          entry);
     }
   }
 

@@ -278,6 +278,9 @@ final class LostParts {
 
   private EngineException waiting(PartName part, String why) {
     return replica.error(
-        ErrorCode.NO_REPLICA_HAS_PART, "no active replica has part %s: %s", part, why);
+        ErrorCode.NO_REPLICA_HAS_PART,
+        "no active replica has part %s: %s. The fetch is retried",
+        part,
+        why);
   }
 }

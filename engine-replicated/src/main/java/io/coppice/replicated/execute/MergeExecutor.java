@@ -101,7 +101,8 @@ final class MergeExecutor {
     } else if (!fetch(entry)) {
       throw replica.error(
           ErrorCode.NO_REPLICA_HAS_PART,
-          "part %s is not merged or mutated, because its source parts are being dropped",
+          "part %s is not merged or mutated, because its source parts are being dropped;"
+              + " no action is needed",
           result);
     }
   }
@@ -173,7 +174,7 @@ final class MergeExecutor {
           "part %s %s",
           result,
           replica.shared().isPresent()
-              ? "is being dropped"
+              ? "is not stored, because it is being dropped; no action is needed"
               : "was produced with other checksums by a replica that is not active, and must be"
                   + " fetched from there; start that replica, or if it is gone for good, run SYSTEM"
                   + " DROP REPLICA");

@@ -457,7 +457,9 @@ public final class SharedCleanup {
       if (!missing.isEmpty()) {
         throw replica.error(
             ErrorCode.CORRUPTED_DATA,
-            "%s, so no orphaned object is deleted; restore the object, or drop the part",
+            "%s, so the cleanup of unused objects in the bucket is suspended; restore the"
+                + " manifest, or see"
+                + " docs/operations/troubleshooting.md#an-object-is-missing-from-a-bucket",
             shared.describeLoss(missing.get(0)));
       }
     }

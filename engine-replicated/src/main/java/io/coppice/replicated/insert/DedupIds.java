@@ -308,12 +308,13 @@ public final class DedupIds {
         .replica()
         .error(
             ErrorCode.LIMIT_EXCEEDED,
-            "can't remove rows of partition %s: their %d deduplication ids do not fit into"
-                + " one ZooKeeper transaction, which a replica of ClickHouse or an earlier release"
-                + " needs. Wait until they leave the deduplication window, which beside ClickHouse"
-                + " may take newer inserts into other partitions, or set %s = 1 to go on anyway."
-                + " If the statement then fails, repeat it before inserts are retried, or their"
-                + " rows count twice",
+            "can't remove rows of partition %s: while a replica runs ClickHouse or an"
+                + " earlier release, their %d deduplication ids must be removed in one ZooKeeper"
+                + " transaction, and they do not fit. Try again when they have left the"
+                + " deduplication window; with a ClickHouse replica, that may need newer inserts"
+                + " into other partitions. With %s = 1 the ids are removed in steps; if the"
+                + " statement then fails, repeat it before any insert is retried, or that"
+                + " insert's rows count twice",
             range.partition(),
             found.changes().size(),
             ChangeKeys.COPPICE_ALLOW_ROW_LOSS);

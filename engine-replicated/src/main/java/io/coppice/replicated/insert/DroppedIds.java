@@ -251,7 +251,8 @@ public final class DroppedIds {
     if (!note.get().text().startsWith(HEAD)) {
       throw EngineException.of(
           ErrorCode.UNKNOWN_FORMAT_VERSION,
-          "%s was written by a later release; start a replica of that release, or upgrade this one",
+          "the znode %s was written by a later release, and this server cannot read it;"
+              + " upgrade this server, or start a replica of that release",
           table.of(NODE));
     }
     return note.get()

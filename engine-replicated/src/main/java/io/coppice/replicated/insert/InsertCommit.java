@@ -356,10 +356,10 @@ public final class InsertCommit {
       EngineException refusal =
           replica.error(
               ErrorCode.DUPLICATE_DATA_PART,
-              "the retry could lose or double rows: the table has some parts of an earlier"
-                  + " attempt, but has since lost or dropped a part. Look for the missing rows and"
-                  + " insert only those. With deduplicate_insert = 'disable' all rows are stored"
-                  + " again, which doubles some");
+              "the retry could lose or double rows, so it is refused: the table has some"
+                  + " parts of an earlier attempt of this insert, but has since lost or dropped a"
+                  + " part. Find out which rows are missing, and insert only those. With"
+                  + " deduplicate_insert = 'disable' all rows are stored again, which doubles some");
       throw all.stream().allMatch(PartCommit::open) ? new Unfit(refusal) : refusal;
     }
   }

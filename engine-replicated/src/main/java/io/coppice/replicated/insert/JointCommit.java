@@ -94,7 +94,8 @@ public final class JointCommit {
   private EngineException unknown(Exception cause) {
     return new EngineException(
         ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION,
-        "%s: the transaction %s; run it again, and its inserts are deduplicated unless SYSTEM RESTORE REPLICA has run since: %s"
+        ("%s: the transaction %s; run it again: its inserts are not stored twice, unless"
+                + " SYSTEM RESTORE REPLICA has run since. The cause: %s")
             .formatted(
                 first,
                 isCommitted() ? "is committed, but not confirmed" : "may have been committed",
@@ -221,7 +222,8 @@ public final class JointCommit {
     PendingTransactions.Commit own = announced.get();
     if (!own.isShown() && !tables.get(0).await(own::isShown)) {
       throw first.error(
-          ErrorCode.TIMEOUT_EXCEEDED, "the transaction's rows are not yet visible on this server");
+          ErrorCode.TIMEOUT_EXCEEDED,
+          "the transaction is committed, but its rows are not yet visible on this server");
     }
   }
 

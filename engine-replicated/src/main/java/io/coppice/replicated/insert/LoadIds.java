@@ -123,7 +123,9 @@ public record LoadIds(Coordinator session, TablePaths paths, Predicate<Peer> sto
       if (!surelyGone && !reload) {
         throw EngineException.of(
             ErrorCode.NO_SUCH_DATA_PART,
-            "part %s of an earlier load of this file is not in the table, whose partition has other parts: it was dropped, emptied, or attached under another name. To insert its rows again, load with --reload",
+            "this file was loaded before, but its part %s is no longer in the table: it was"
+                + " dropped, emptied, or attached under another name. Check whether the table"
+                + " still has its rows; if not, load again with --reload",
             part);
       }
       gone.add(Op.delete(own + "/" + id.getKey()));

@@ -285,7 +285,7 @@ final class QuorumWait {
   private EngineException unknown(PartName part, String what) {
     return replica.error(
         ErrorCode.UNKNOWN_STATUS_OF_INSERT,
-        "part %s %s; %s",
+        "the insert may or may not be stored: its part %s %s; %s",
         part,
         what,
         InsertCommit.RETRY_ADVICE);

@@ -294,7 +294,9 @@ public final class Alters {
     if (failed.isPresent()) {
       throw replica.error(
           ErrorCode.UNFINISHED,
-          "a part failed in mutation %s: %s. It is retried; KILL MUTATION WHERE mutation_id = '%s' stops that, unless the cause is another of %s",
+          "a part failed in mutation %s: %s. It is retried; KILL MUTATION WHERE"
+              + " mutation_id = '%s' stops that. If the error remains, its cause is another of"
+              + " the unfinished mutations %s; see system.mutations",
           name,
           failed.get().failure().orElseThrow().getMessage(),
           name,

@@ -286,7 +286,8 @@ public final class Partitions {
               if (against.isPresent()) {
                 throw replica.error(
                     ErrorCode.PART_IS_TEMPORARILY_LOCKED,
-                    "can't drop the part now: %s",
+                    "can't drop the part now: %s; look up the current parts in system.parts, and"
+                        + " try again",
                     against.get());
               }
               Optional<List<Op>> suspended =

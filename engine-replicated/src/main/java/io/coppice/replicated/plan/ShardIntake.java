@@ -181,7 +181,9 @@ public final class ShardIntake {
           tenure.requireGoing();
           if (withdrawn.get()) {
             throw replica.error(
-                ErrorCode.ABORTED, "the source shard has cancelled the move of the partition");
+                ErrorCode.ABORTED,
+                "MOVE PARTITION TO SHARD was cancelled by the source shard, so this replica has"
+                    + " stopped fetching the partition");
           }
         };
     TablePaths.OfReplica endpoint = new TablePaths.OfReplica(offer.endpoint());

@@ -380,8 +380,9 @@ public final class ShardMove {
               () ->
                   replica.error(
                       ErrorCode.NO_ACTIVE_REPLICAS,
-                      "no replica of %s has taken partition %s; at least one must run this release or"
-                          + " a later one, and its fetches must not be stopped",
+                      "the move has failed: no replica of the target %s has fetched partition %s."
+                          + " Make sure that one of them is active, runs this release or a later one, and"
+                          + " has its fetches started; then try again",
                       to.root(),
                       partition));
     }

@@ -198,7 +198,9 @@ public final class ProducerZnodes {
           .replica()
           .error(
               ErrorCode.UNKNOWN_STATUS_OF_INSERT,
-              "the producer's position became unknown or went back during the insert; see system.coppice_producers");
+              "the insert may not be stored: meanwhile the table has lost track of which rows"
+                  + " of this coppice_producer it has, as after a lost part or a restore; see"
+                  + " docs/operations/troubleshooting.md#a-producers-position-is-unknown");
     }
     return seen.map(Seen::parts).orElse(List.of());
   }

@@ -188,7 +188,8 @@ public final class SharedParts {
     if (!(files instanceof ObjectDisk objects)) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "%s is not on the disk of the shared table",
+          "the directory %s is not on the S3 disk of the shared table, which can use"
+              + " parts only on that disk; check the table's disk or storage policy",
           local.directory().describe(directory));
     }
     return objects;

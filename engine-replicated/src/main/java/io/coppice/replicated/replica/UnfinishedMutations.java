@@ -180,9 +180,10 @@ public final class UnfinishedMutations {
         if (replica.local().overtakes(former, command, earlier)) {
           throw replica.error(
               ErrorCode.NO_REPLICA_HAS_PART,
-              "%s has changed a column that an unfinished mutation uses, so this replica must"
-                  + " fetch the mutated parts from a replica that has finished the mutation, such as"
-                  + " %s. If none is left, see docs/sql/mutations.md#lagging-replicas",
+              "this replica cannot run an unfinished mutation itself, because the later"
+                  + " command %s has changed a column that the mutation uses. Start a replica that"
+                  + " has finished the mutation, such as %s, so that this one can fetch the mutated"
+                  + " parts. If none is left, see docs/sql/mutations.md#lagging-replicas",
               command.text(),
               pending.get(i).sourceReplica());
         }

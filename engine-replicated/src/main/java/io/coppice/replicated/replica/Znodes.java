@@ -51,7 +51,8 @@ public final class Znodes {
   public static EngineException unexpected(List<Op> ops, Refused refused) {
     return EngineException.of(
         ErrorCode.KEEPER_EXCEPTION,
-        "ZooKeeper refused %s: %s",
+        "ZooKeeper refused the operation %s: %s; if this repeats, check that no other"
+            + " program changes these znodes or their ACLs",
         ops.get(refused.index()),
         refused.reason());
   }

@@ -155,9 +155,10 @@ public final class MissedAlters {
                       later instanceof Alter.RenameColumn rename && isOf(rename.from(), name))) {
         throw replica.error(
             ErrorCode.INCOMPATIBLE_COLUMNS,
-            "can't attach detached/%s, and nothing was attached: it has missed %s before"
-                + " this replica was restored. Attach it on another replica, or set %s = 1 to take"
-                + " its columns as they are, which can lose or mix up values",
+            "can't attach detached/%s, and nothing was attached: the command %s was never"
+                + " applied to this part, and can no longer be, because this replica was restored"
+                + " since. Attach it on another replica, or set %s = 1 to take its columns as"
+                + " they are, which can lose or mix up values",
             detached,
             command.text(),
             ChangeKeys.COPPICE_ALLOW_VALUE_LOSS);

@@ -48,12 +48,14 @@ final class OutdatedZnodes {
     if (!others.isEmpty() && hasNewRows(replica, session, changedMillis)) {
       throw replica.error(
           ErrorCode.UNEXPECTED_ZOOKEEPER_ERROR,
-          "can't restore: the other replicas have taken rows since ZooKeeper went back to"
-              + " an older state, so each side has rows that the other lacks. To go on with"
-              + " theirs, run SYSTEM DROP REPLICA '%s' there. To go on with this replica's, stop"
-              + " and drop the others here. Then restore each replica; the parts that the table"
-              + " lacks move to detached/",
-          replica.name());
+          "can't restore this replica: the other replicas have taken rows since ZooKeeper"
+              + " went back to an older state, so each side has rows that the other lacks. To"
+              + " keep their rows, run SYSTEM DROP REPLICA '%s' FROM TABLE %s on one of them."
+              + " To keep this replica's rows, stop the others, and drop each of them with that"
+              + " statement on this server. Then run SYSTEM RESTORE REPLICA on each replica, on"
+              + " the dropped ones last; their extra parts move to detached/",
+          replica.name(),
+          replica.local().create().name().text());
     }
     for (Peer peer : others) {
       if (peer.active() && peer.server()) {

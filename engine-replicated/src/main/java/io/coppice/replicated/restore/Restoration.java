@@ -232,7 +232,8 @@ public final class Restoration {
       } else if (!session.ended() && session.get(replica.paths().of("dropped/lock")).isPresent()) {
         throw replica.error(
             ErrorCode.PART_IS_TEMPORARILY_LOCKED,
-            "the restore waits for another replica, which is deleting the table's old znodes");
+            "the restore waits for another replica, which is deleting the table's old"
+                + " znodes; it continues when that replica has finished");
       }
       throw e;
     }
@@ -382,7 +383,8 @@ public final class Restoration {
     if (!left.isEmpty()) {
       throw replica.error(
           ErrorCode.PART_IS_TEMPORARILY_LOCKED,
-          "the restore waits for a query or transaction that reads part %s",
+          "the restore waits for a query or transaction that reads part %s; let it"
+              + " finish, or end it",
           left.get(0));
     }
   }
@@ -393,7 +395,7 @@ public final class Restoration {
     if (filling && member.isWaiting() && !member.areAllOpen()) {
       throw replica.error(
           ErrorCode.PART_IS_TEMPORARILY_LOCKED,
-          "the restore waits for the server to open its tables");
+          "the restore waits for the server to open its tables, and then continues by" + " itself");
     }
     if (filling) {
       member.showWhole();

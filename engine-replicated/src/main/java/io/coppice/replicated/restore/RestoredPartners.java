@@ -212,7 +212,9 @@ final class RestoredPartners {
     }
     if (!forced && awaited.isPresent()) {
       throw replica.error(
-          ErrorCode.PART_IS_TEMPORARILY_LOCKED, "the restore waits for %s", awaited.get());
+          ErrorCode.PART_IS_TEMPORARILY_LOCKED,
+          "the restore waits for %s, and then continues by itself",
+          awaited.get());
     }
     return ops;
   }
@@ -267,8 +269,8 @@ final class RestoredPartners {
   private EngineException refusal(String why) {
     return replica.error(
         ErrorCode.CANNOT_RESTORE_TABLE,
-        "can't restore the table from this replica: %s, or set %s = 1 to accept"
-            + " incomplete transactions",
+        "can't restore the table from this replica: %s. With %s = 1 the restore goes"
+            + " on, and can leave transactions incomplete",
         why,
         ChangeKeys.COPPICE_ALLOW_ROW_LOSS);
   }

@@ -101,9 +101,10 @@ public record SharedLocation(SharedState state, NavigableMap<PartName, String> m
       if (!former.isEmpty() && parts == Parts.ALL) {
         throw EngineException.of(
             ErrorCode.NOT_IMPLEMENTED,
-            "part %s is newer than the copy of the part list, and was to replace %s; the"
-                + " bucket does not tell whether that statement succeeded. Give 'replaced' as the"
-                + " function's third argument to read the new rows, or 'unreplaced' to read the old ones",
+            "part %s was to replace part %s in a REPLACE PARTITION or ATTACH, but that came"
+                + " after the table last saved its list of parts, so the bucket does not tell"
+                + " whether it succeeded. Give 'replaced' as the third argument of sharedLocation"
+                + " to read the new rows, or 'unreplaced' to read the old ones",
             note.part(),
             former.get(0));
       }
@@ -187,9 +188,9 @@ public record SharedLocation(SharedState state, NavigableMap<PartName, String> m
   private static EngineException unusable(String key, String why) {
     return EngineException.of(
         ErrorCode.NOT_IMPLEMENTED,
-        "the part with the manifest %s is newer than the copy of the part list, and"
-            + " can't be added, because %s; give 'listed' as the function's third argument to"
-            + " leave all newer parts out",
+        "the part with the manifest %s was written after the table last saved its list"
+            + " of parts, and can't be read, because %s; give 'listed' as the third argument"
+            + " of sharedLocation to read the table without the rows of all such parts",
         key,
         why);
   }

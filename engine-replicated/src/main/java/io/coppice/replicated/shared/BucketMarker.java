@@ -61,8 +61,9 @@ public final class BucketMarker {
     if (!hasManifest(store, session, paths)) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "the shared table %s is not in %s, which lacks the object %s; all replicas need"
-              + " the same bucket. If this is the right bucket, upload any file under that key",
+          "the shared table %s is not in %s, which lacks the table's marker object %s;"
+              + " configure the same bucket on all replicas. If this is the right bucket, the"
+              + " marker is lost: upload any file under that key",
           paths.table(),
           store.address(),
           key.get());

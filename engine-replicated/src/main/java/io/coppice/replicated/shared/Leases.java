@@ -63,7 +63,9 @@ public final class Leases {
     }
     throw EngineException.of(
         ErrorCode.KEEPER_EXCEPTION,
-        "ZooKeeper refused a lease on %s: %s",
+        "can't read the shared table %s: ZooKeeper refused the lease that keeps its"
+            + " parts from being deleted during the read: %s; if this repeats, check that no"
+            + " other program changes these znodes or their ACLs",
         paths.table(),
         refused.reason());
   }

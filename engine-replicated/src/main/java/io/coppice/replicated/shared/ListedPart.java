@@ -36,7 +36,8 @@ public record ListedPart(State state, long manifest, long family, PartName part)
           "'"
               + node
               + "' in the part list of a shared table is malformed: the list is damaged, or a"
-              + " newer release wrote it",
+              + " newer release wrote it; if other replicas run a newer release, upgrade this"
+              + " server",
           e);
     }
   }

@@ -31,7 +31,11 @@ public record ObjectKeys(String location) {
   public ObjectKeys {
     if (!LOCATION.matcher(location).matches()) {
       throw EngineException.of(
-          ErrorCode.INCORRECT_DATA, "'%s' is not the location of a shared table", location);
+          ErrorCode.INCORRECT_DATA,
+          "the location '%s' that is stored for a shared table is damaged: expected a"
+              + " prefix that ends with shared/<UUID>-<suffix>/; check that no other program"
+              + " has changed the table's znodes or objects",
+          location);
     }
   }
 

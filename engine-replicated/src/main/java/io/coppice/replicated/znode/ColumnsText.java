@@ -148,8 +148,9 @@ final class ColumnsText {
         || columns.stream().anyMatch(column -> column.type().isEmpty())) {
       throw EngineException.of(
           ErrorCode.CANNOT_PARSE_TEXT,
-          "the table's list of columns in ZooKeeper is malformed: expected %s columns with"
-              + " their types, found %s",
+          "the table's list of columns in ZooKeeper is malformed: expected %s columns"
+              + " with their types, found %s. It is damaged, or a newer release wrote it; if"
+              + " other replicas run a newer release, upgrade this server",
           count,
           columns.stream().map(Column::name).toList());
     }

@@ -148,7 +148,9 @@ final class MetadataText {
                 () ->
                     EngineException.of(
                         ErrorCode.BAD_ARGUMENTS,
-                        "ZooKeeper does not store the whole definition of a table of mode %s; give its CREATE TABLE",
+                        "the table's definition cannot be rebuilt from its metadata in ZooKeeper, which"
+                            + " lacks the engine's parameters for the merging mode %s; for a bulk load, give"
+                            + " the table's CREATE TABLE statement",
                         value(Line.MODE)));
     String arguments =
         parameters(kind).stream()

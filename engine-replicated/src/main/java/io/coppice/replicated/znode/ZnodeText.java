@@ -151,8 +151,9 @@ public final class ZnodeText {
   private EngineException unexpected(String expected, String found) {
     return EngineException.of(
         ErrorCode.CANNOT_PARSE_INPUT_ASSERTION_FAILED,
-        "%s, near character %s: expected %s, found '%s'; the stored text is damaged, or"
-            + " a newer release wrote it",
+        "%s, near character %s: expected %s, found '%s'. The stored text is damaged, or"
+            + " a newer release wrote it; if other replicas run a newer release, upgrade this"
+            + " server",
         what,
         at,
         expected,

@@ -272,7 +272,7 @@ class ShardMoveStoriesTest {
     grid.machine("d").stop();
     refused(ErrorCode.TOO_FEW_LIVE_REPLICAS, "[d]", MOVE.replace("/t/3", "/t/2"));
     e.sql("SYSTEM STOP FETCHES t");
-    refused(ErrorCode.NO_ACTIVE_REPLICAS, "fetches must not be stopped", MOVE);
+    refused(ErrorCode.NO_ACTIVE_REPLICAS, "has its fetches started", MOVE);
     e.sql("SYSTEM START FETCHES t");
     e.sql("ALTER TABLE t ADD COLUMN x UInt8");
     refused(ErrorCode.INCOMPATIBLE_COLUMNS, "/t/3", MOVE);
