@@ -186,7 +186,8 @@ class FindingPartsTest {
       Cli.Result verify = Cli.run("part", "verify", part);
       assertThat(verify.status()).isEqualTo(1);
       assertThat(verify.text())
-          .contains("1 fault ", file + ": cannot be read: is not a regular file but a pipe");
+          .contains(
+              "1 fault ", file + ": the file cannot be read: is not a regular file but a pipe");
       if (!file.equals("new")) {
         Cli.Result cat = Cli.run("part", "cat", part);
         assertThat(cat.status()).as(file).isEqualTo(1);

@@ -67,7 +67,7 @@ final class Result {
     if (value == null) {
       throw EngineException.of(
           ErrorCode.UDF_EXECUTION_FAILED,
-          "it returned null, but %s holds no NULL; name a Nullable type with returning()",
+          "the Java function returned null, but its result type %s holds no NULL; name a Nullable type with returning()",
           type.text());
     }
     return value;

@@ -87,7 +87,7 @@ record ColumnKinds(Encodings.Kind inner, boolean replicated, boolean detached) {
   private static EngineException unknown(Object kind) {
     return EngineException.of(
         ErrorCode.INCORRECT_DATA,
-        "the block gives it the unknown serialization kind %s; the data is damaged, or the sender is too new",
+        "the block gives the column the unknown serialization kind %s; if the sender is a newer release, use an older one. Otherwise the data is damaged, so send it again",
         kind);
   }
 
@@ -104,7 +104,7 @@ record ColumnKinds(Encodings.Kind inner, boolean replicated, boolean detached) {
         if (frames.frameBytes() != sizeBytes) {
           throw EngineException.of(
               ErrorCode.INCORRECT_DATA,
-              "its compressed values take %s bytes, but the block announced %s; the data is damaged",
+              "the column's compressed values take %s bytes, but the block announced %s; the data is damaged, so send it again",
               frames.frameBytes(),
               sizeBytes);
         }
@@ -144,7 +144,7 @@ record ColumnKinds(Encodings.Kind inner, boolean replicated, boolean detached) {
     if (stated != rows || width > Long.BYTES || Integer.bitCount(width) != 1) {
       throw EngineException.of(
           ErrorCode.INCORRECT_DATA,
-          "the replicated column has %s indexes of %s bytes each, which does not fit its %s rows; the data is damaged",
+          "a column that is sent as indexes into its values has %s indexes of %s bytes each, which does not fit its %s rows; the data is damaged, so send it again",
           stated,
           width,
           rows);
@@ -161,7 +161,7 @@ record ColumnKinds(Encodings.Kind inner, boolean replicated, boolean detached) {
     if (highest >= count) {
       throw EngineException.of(
           ErrorCode.INCORRECT_DATA,
-          "the replicated column has the index %s, but only %s values; the data is damaged",
+          "a column that is sent as indexes into its values has the index %s, but only %s values; the data is damaged, so send it again",
           highest,
           count);
     }

@@ -262,7 +262,10 @@ public final class Connection implements AutoCloseable {
       receivedBytes += count;
       if (receivedBytes > receiveLimit) {
         throw EngineException.of(
-            ErrorCode.TOO_MANY_BYTES, "%s sent more than %d bytes", peer, receiveLimit);
+            ErrorCode.TOO_MANY_BYTES,
+            "%s sent more than %s bytes, which is the limit for one login or request; send less at once",
+            peer,
+            receiveLimit);
       }
       return count > 0;
     }

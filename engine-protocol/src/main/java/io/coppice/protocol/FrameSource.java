@@ -41,7 +41,7 @@ public final class FrameSource extends Source {
     if (position != limit) {
       throw EngineException.of(
           ErrorCode.INCORRECT_DATA,
-          "%s: %s unexpected bytes follow the block; the data is damaged",
+          "%s: %s unexpected bytes follow the block; the data is damaged, so send it again",
           place(),
           limit - position);
     }

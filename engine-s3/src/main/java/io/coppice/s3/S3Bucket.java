@@ -184,7 +184,9 @@ final class S3Bucket {
           && page.keyCount() == null
           && page.contents().isEmpty()) {
         throw EngineException.of(
-            ErrorCode.S3_ERROR, "can't list %s: the store's reply is not a listing", prefix.url());
+            ErrorCode.S3_ERROR,
+            "can't list %s: the store's reply is not a listing; check that the URL is that of an S3 bucket",
+            prefix.url());
       }
       if (!more.test(
           page.toBuilder()
@@ -202,7 +204,7 @@ final class S3Bucket {
       if (token == null || !tokens.add(token)) {
         throw EngineException.of(
             ErrorCode.S3_ERROR,
-            "can't list %s: the store cut the listing short, and gave no new continuation token",
+            "can't list %s: the store cut the listing short, and gave no new continuation token; try again, and check that the store supports ListObjectsV2",
             prefix.url());
       }
     }

@@ -44,7 +44,9 @@ final class S3Files implements BucketFiles {
   private Entry entry(String key, Long sizeBytes, Instant modified, String tag) {
     if (sizeBytes == null || sizeBytes < 0) {
       throw EngineException.of(
-          ErrorCode.S3_ERROR, "can't find %s: the store does not tell its size", describe(key));
+          ErrorCode.S3_ERROR,
+          "can't read %s: the store does not tell its size; check that the URL is that of an S3 bucket, and that no proxy removes Content-Length",
+          describe(key));
     }
     return new Entry(key, sizeBytes, modified == null ? 0 : modified.toEpochMilli(), tag);
   }

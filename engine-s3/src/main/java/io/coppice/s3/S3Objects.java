@@ -204,7 +204,7 @@ final class S3Objects implements ObjectStore {
       if (copiedBytes != sizeBytes) {
         throw EngineException.of(
             ErrorCode.S3_ERROR,
-            "can't copy %s: it has %d bytes, expected %d",
+            "can't copy %s: it has %s bytes, expected %s; check whether the object was replaced or damaged",
             object(from).url(),
             copiedBytes,
             sizeBytes);

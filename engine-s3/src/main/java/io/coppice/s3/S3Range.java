@@ -95,7 +95,7 @@ final class S3Range {
         body.abort();
         throw EngineException.of(
             ErrorCode.S3_ERROR,
-            "can't read %s: asked for the bytes %s, and got %d bytes (%s)",
+            "can't read %s: asked for the bytes %s, and got %s bytes (%s); check that the store and any proxy support range requests",
             object.url(),
             range,
             length,

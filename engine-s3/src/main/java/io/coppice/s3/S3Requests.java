@@ -269,7 +269,7 @@ final class S3Requests implements AutoCloseable {
       } catch (RejectedExecutionException e) {
         throw new EngineException(
             ErrorCode.S3_ERROR,
-            "can't send a request to the object store: its S3 client is already closed",
+            "can't send a request to the object store: its S3 client is already closed; open the engine or the store again",
             e);
       }
       long wantedNanos = startNanos;

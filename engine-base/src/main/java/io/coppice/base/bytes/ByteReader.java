@@ -79,13 +79,13 @@ public final class ByteReader {
     return at == limit
         ? EngineException.of(
             ErrorCode.ATTEMPT_TO_READ_AFTER_EOF,
-            "%s is cut short: it ends at offset %d, expected %d more bytes",
+            "%s is cut short: it ends at offset %s, but %s more bytes were expected; the data is damaged, so get it again from its source or a backup",
             name,
             offset(),
             size)
         : EngineException.of(
             ErrorCode.CANNOT_READ_ALL_DATA,
-            "%s: expected %d bytes at offset %d, found %d; the data is cut short or damaged",
+            "%s is cut short: %s bytes were expected at offset %s, but only %s are left; the data is damaged, so get it again from its source or a backup",
             name,
             size,
             offset(),
@@ -139,7 +139,7 @@ public final class ByteReader {
       Check.argument(most >= 0, "limit %d", most);
       throw EngineException.of(
           ErrorCode.TOO_LARGE_ARRAY_SIZE,
-          "%s: %s %s at offset %d, at most %d are possible; the data is damaged",
+          "%s claims %s %s at offset %s, but at most %s are possible; the data is damaged",
           name,
           Long.toUnsignedString(value),
           what,
@@ -166,7 +166,7 @@ public final class ByteReader {
     if (size < 0 || size > maxBytes) {
       throw EngineException.of(
           ErrorCode.TOO_LARGE_STRING_SIZE,
-          "%s: a string of %s bytes at offset %d, at most %d are possible; the data is damaged",
+          "%s claims a string of %s bytes at offset %s, but at most %s are possible; the data is damaged",
           name,
           Long.toUnsignedString(size),
           offset,
@@ -221,7 +221,7 @@ public final class ByteReader {
       if (u8() != text.charAt(i)) {
         throw EngineException.of(
             ErrorCode.INCORRECT_DATA,
-            "%s: expected \"%s\" at offset %d; the data is damaged",
+            "%s lacks the text \"%s\" at offset %s; the data is damaged, so get it again from its source or a backup",
             name,
             text.replace("\n", "\\n"),
             offset);
@@ -234,7 +234,7 @@ public final class ByteReader {
     if (at != limit) {
       throw EngineException.of(
           ErrorCode.INCORRECT_DATA,
-          "%s: %d bytes too many from offset %d; the data is damaged",
+          "%s has %s bytes too many, from offset %s on; the data is damaged, so get it again from its source or a backup",
           name,
           limit - at,
           offset());

@@ -37,7 +37,7 @@ public final class ByteWriter {
       if (needed > MAX_BYTES) {
         throw EngineException.of(
             ErrorCode.CANNOT_ALLOCATE_MEMORY,
-            "writing to memory: %d bytes exceed the limit of %d",
+            "a buffer in memory would need %s bytes, but the limit is %s; process fewer or smaller values at once",
             needed,
             MAX_BYTES);
       }

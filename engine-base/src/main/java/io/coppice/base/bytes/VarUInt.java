@@ -110,12 +110,12 @@ public final class VarUInt {
     return encodedBytes == 0
         ? EngineException.of(
             ErrorCode.CANNOT_READ_ALL_DATA,
-            "%s: ends inside the variable-length number at offset %s; the data is cut short",
+            "%s is cut short inside the variable-length number at offset %s; the data is damaged, so get it again from its source or a backup",
             name,
             offset)
         : EngineException.of(
             ErrorCode.INCORRECT_DATA,
-            "%s: the variable-length number at offset %d exceeds 64 bits; the data is damaged",
+            "%s: the variable-length number at offset %s exceeds 64 bits; the data is damaged, so get it again from its source or a backup",
             name,
             offset);
   }

@@ -29,7 +29,7 @@ public final class Turn {
     if (!freed.await(LIMIT, () -> taken.compareAndSet(false, true))) {
       throw EngineException.of(
           ErrorCode.TIMEOUT_EXCEEDED,
-          "can't %s: waited %s minutes for other threads to finish the same work",
+          "can't %s: waited %s minutes for an earlier request of the same kind to finish; check the connection to ZooKeeper, and try again",
           what,
           LIMIT.toMinutes());
     }

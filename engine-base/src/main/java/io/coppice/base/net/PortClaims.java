@@ -45,7 +45,7 @@ public final class PortClaims implements AutoCloseable {
     }
     throw EngineException.of(
         ErrorCode.NETWORK_ERROR,
-        "no loopback port from %d to %d is free",
+        "no loopback port from %s to %s is free; stop the local servers that are no longer needed",
         FIRST,
         FIRST + COUNT - 1);
   }

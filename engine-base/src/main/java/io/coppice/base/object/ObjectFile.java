@@ -141,7 +141,7 @@ public record ObjectFile(List<Piece> objects, int referenceCount, boolean readOn
     if (version < 1 || version > VERSION) {
       throw EngineException.of(
           ErrorCode.UNKNOWN_FORMAT,
-          "%s: the metadata of an object disk has version %s, expected 1 to %s; it is damaged, or a newer release wrote it",
+          "%s: the metadata of an object disk has version %s, expected 1 to %s; if a newer release wrote it, use that release. Otherwise the file is damaged, so restore the table's data from a replica or a backup",
           name,
           version,
           VERSION);
@@ -189,7 +189,7 @@ public record ObjectFile(List<Piece> objects, int referenceCount, boolean readOn
       if (atEnd()) {
         throw EngineException.of(
             ErrorCode.ATTEMPT_TO_READ_AFTER_EOF,
-            "%s: the metadata file of an object disk is cut short at byte %s",
+            "%s: the metadata file of an object disk is cut short at byte %s; the file is damaged, so restore the table's data from a replica or a backup",
             name,
             at);
       }
@@ -232,7 +232,7 @@ public record ObjectFile(List<Piece> objects, int referenceCount, boolean readOn
       if (!found) {
         throw EngineException.of(
             ErrorCode.CORRUPTED_DATA,
-            "%s is not the metadata of an object disk: expected %s at byte %d",
+            "%s is not the metadata of an object disk: expected %s at byte %s; the file is damaged, so restore the table's data from a replica or a backup",
             name,
             what,
             at);

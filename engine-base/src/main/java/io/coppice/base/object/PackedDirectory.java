@@ -169,7 +169,7 @@ final class PackedDirectory implements Closeable {
     if (!new String(in.bytes(HEAD.length()), ISO_8859_1).equals(HEAD)) {
       throw EngineException.of(
           ErrorCode.UNKNOWN_FORMAT,
-          "%s is damaged, or a newer release wrote it: expected a packed directory of version 1",
+          "%s does not begin like a packed directory of version 1, which holds a part's files in one file; if a newer release wrote it, use that release. Otherwise the file is damaged, so restore the part from a replica or a backup",
           description);
     }
     int offset = in.u32();
@@ -209,7 +209,7 @@ final class PackedDirectory implements Closeable {
   private static EngineException damaged(String description, String what) {
     return EngineException.of(
         ErrorCode.CORRUPTED_DATA,
-        "%s: the packed directory is damaged: %s is invalid",
+        "%s: the packed directory, which holds a part's files in one file, cannot be read because %s is invalid; the file is damaged, so restore the part from a replica or a backup",
         description,
         what);
   }

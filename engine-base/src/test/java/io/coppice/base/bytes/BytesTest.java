@@ -85,7 +85,7 @@ class BytesTest {
         ErrorCode.INCORRECT_DATA,
         "exceeds 64 bits",
         () -> reader("8080808080808080808080808000").varUInt());
-    refuses(ErrorCode.CANNOT_READ_ALL_DATA, "ends inside", () -> reader("ffff").varUInt());
+    refuses(ErrorCode.CANNOT_READ_ALL_DATA, "is cut short inside", () -> reader("ffff").varUInt());
     refuses(ErrorCode.ATTEMPT_TO_READ_AFTER_EOF, "offset 0", () -> reader("").varUInt());
   }
 
@@ -110,17 +110,17 @@ class BytesTest {
         () -> reader("808080808080808010").string(1 << 20));
     refuses(
         ErrorCode.CANNOT_READ_ALL_DATA,
-        "expected 1000000000 bytes",
+        "1000000000 bytes were expected",
         () -> reader("8094ebdc0301").string(Integer.MAX_VALUE));
     refuses(
         ErrorCode.TOO_LARGE_ARRAY_SIZE,
-        "18446744073709551615 columns at offset 0, at most 9",
+        "18446744073709551615 columns at offset 0, but at most 9",
         () -> reader("ffffffffffffffffff01").count("columns", 9));
   }
 
   @Test
   void wrongTextAndLeftoversAreRefused() {
-    refuses(ErrorCode.INCORRECT_DATA, "expected \"ab\"", () -> reader("6163").expect("ab"));
+    refuses(ErrorCode.INCORRECT_DATA, "lacks the text \"ab\"", () -> reader("6163").expect("ab"));
     refuses(ErrorCode.INCORRECT_DATA, "2 bytes too many", () -> reader("6163").expectEnd());
   }
 

@@ -172,8 +172,7 @@ final class Arrays extends Encoding {
   private EngineException tooLarge(Source source, long size, long end) {
     return EngineException.of(
         ErrorCode.TOO_LARGE_ARRAY_SIZE,
-        "%s: an array of %s elements follows %d others in one batch, but at most %d fit;"
-            + " read fewer rows at once",
+        "%s: an array of %s elements follows %s other elements in one batch, but at most %s fit; read fewer rows at once, as with a lower max_block_size",
         source.place(),
         Long.toUnsignedString(size),
         end,

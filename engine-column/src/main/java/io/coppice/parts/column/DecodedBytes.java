@@ -87,7 +87,7 @@ final class DecodedBytes implements StateBytes {
     if (size >= MAX_BYTES) {
       throw EngineException.of(
           ErrorCode.TOO_LARGE_STRING_SIZE,
-          "%s: strings of more than %d bytes in one batch; read fewer rows at once",
+          "%s: the strings of one batch take more than %s bytes; read fewer rows at once, as with a lower max_block_size",
           place,
           MAX_BYTES);
     }

@@ -51,7 +51,7 @@ final class DocumentRows {
     if (total > Vectors.MOST_BYTES) {
       throw EngineException.of(
           ErrorCode.TOO_LARGE_STRING_SIZE,
-          "the JSON values of one batch take %s bytes, but at most %s fit; read fewer rows at once",
+          "the JSON values of one batch take %s bytes, but at most %s fit; read fewer rows at once, as with a lower max_block_size",
           total,
           Vectors.MOST_BYTES);
     }
@@ -94,7 +94,9 @@ final class DocumentRows {
       while (p < aEnd && q < bEnd) {
         int order = Bytes.compare(a, pathFrom(a, p), pathTo(a, p), b, pathFrom(b, q), pathTo(b, q));
         if (order == 0) {
-          throw EngineException.of(ErrorCode.INCORRECT_DATA, "a JSON value has a path twice");
+          throw EngineException.of(
+              ErrorCode.INCORRECT_DATA,
+              "a value of a JSON column has the same path twice; the data is damaged, so get it again from its source or a backup");
         } else if (order < 0) {
           p = copyEntry(a, p);
         } else {

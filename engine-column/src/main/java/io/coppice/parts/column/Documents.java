@@ -313,7 +313,7 @@ final class Documents extends Encoding {
             () ->
                 EngineException.of(
                     ErrorCode.NOT_IMPLEMENTED,
-                    "a JSON column is serialized as text, which is not supported here"));
+                    "a JSON column is serialized as text, which this reader does not support; write the data with output_format_native_write_json_as_string = 0"));
   }
 
   @Override

@@ -379,7 +379,7 @@ public final class Encodings {
   static EngineException incorrect(Source source, String format, Object... arguments) {
     return EngineException.of(
         ErrorCode.INCORRECT_DATA,
-        "%s: %s; the data is damaged, or its format is not supported",
+        "%s: %s; the data is damaged, or its format is not supported, so get it again from its source or a backup",
         source.place(),
         String.format(Locale.ROOT, format, arguments));
   }

@@ -311,7 +311,7 @@ final class LowCardinality extends Encoding {
     if (version != VERSION) {
       throw EngineException.of(
           ErrorCode.CORRUPTED_DATA,
-          "%s: a LowCardinality dictionary has version %s, expected %s; the data is damaged",
+          "%s: a LowCardinality dictionary has version %s, expected %s; the data is damaged, so get it again from its source or a backup",
           source.place(),
           version,
           VERSION);
@@ -380,7 +380,7 @@ final class LowCardinality extends Encoding {
         if (positions[i] < 0 || positions[i] >= keyCount) {
           throw EngineException.of(
               ErrorCode.CORRUPTED_DATA,
-              "%s: a LowCardinality column has the index %d, but its dictionary has only %s keys; the data is damaged",
+              "%s: a LowCardinality column has the index %s, but its dictionary has only %s keys; the data is damaged, so get it again from its source or a backup",
               source.place(),
               positions[i],
               keyCount);
@@ -476,7 +476,7 @@ final class LowCardinality extends Encoding {
     if ((flags & ~known) != 0 || (flags & 0xFF) > 3) {
       throw EngineException.of(
           ErrorCode.CORRUPTED_DATA,
-          "%s: a LowCardinality column has the unknown flags 0x%x (known are 0x%x and widths 0 to 3); the data is damaged",
+          "%s: a LowCardinality column has the unknown flags 0x%x (known are 0x%x and widths 0 to 3); the data is damaged, so get it again from its source or a backup",
           source.place(),
           flags,
           known & ~0xFF);
@@ -497,7 +497,9 @@ final class LowCardinality extends Encoding {
     chunkRowsLeft = source.checkedCount(count, Integer.MAX_VALUE, "rows");
     if (chunkRowsLeft == 0 && source.atEnd()) {
       throw EngineException.of(
-          ErrorCode.CANNOT_READ_ALL_DATA, "%s: LowCardinality data ends early", source.place());
+          ErrorCode.CANNOT_READ_ALL_DATA,
+          "%s: a LowCardinality column ends before its last row; the data is damaged, so get it again from its source or a backup",
+          source.place());
     }
   }
 
@@ -508,7 +510,7 @@ final class LowCardinality extends Encoding {
       if (own == null) {
         throw EngineException.of(
             ErrorCode.CORRUPTED_DATA,
-            "%s: a LowCardinality column has indexes, but no dictionary for them; the data is damaged",
+            "%s: a LowCardinality column has indexes, but no dictionary for them; the data is damaged, so get it again from its source or a backup",
             source.place());
       }
       markNull(own);

@@ -254,7 +254,7 @@ final class SharedColumns extends SharedData {
     if (rows != chunkRows) {
       throw EngineException.of(
           ErrorCode.INCORRECT_DATA,
-          "a JSON column is damaged: its shared data has %s rows, expected %s",
+          "a JSON column has %s rows in its shared data, expected %s; the data is damaged, so get it again from its source or a backup",
           chunkRows,
           rows);
     }

@@ -68,14 +68,14 @@ abstract class SharedData implements AutoCloseable {
     if (type.indexOfPath(bytes, from, to) >= 0) {
       throw EngineException.of(
           ErrorCode.INCORRECT_DATA,
-          "a JSON column is damaged: its shared data holds a path that has a declared type");
+          "a JSON column stores a path that has a declared type among its untyped paths; the data is damaged, so get it again from its source or a backup");
     }
   }
 
   static EngineException outOfOrder() {
     return EngineException.of(
         ErrorCode.INCORRECT_DATA,
-        "a JSON column is damaged: the paths in its shared data are not in order");
+        "the paths in the shared data of a JSON column are not in order; the data is damaged, so get it again from its source or a backup");
   }
 
   /** Appends an entry with a value that was read, checked and made canonical. NULL gives none. */

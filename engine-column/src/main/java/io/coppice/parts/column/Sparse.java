@@ -135,14 +135,14 @@ final class Sparse extends Encoding {
       if (group < 0 || (group & ~END_OF_GRANULE) > Integer.MAX_VALUE) {
         throw EngineException.of(
             ErrorCode.CORRUPTED_DATA,
-            "%s: a sparse column has an impossible run of %s default values; the data is damaged",
+            "%s: a sparse column has an impossible run of %s default values; the data is damaged, so get it again from its source or a backup",
             source.place(),
             Long.toUnsignedString(group & ~END_OF_GRANULE));
       }
       if (end && group == END_OF_GRANULE && sawEnd && source.atEnd()) {
         throw EngineException.of(
             ErrorCode.CANNOT_READ_ALL_DATA,
-            "%s: a sparse column ends %d rows early",
+            "%s: a sparse column ends %s rows early; the data is damaged, so get it again from its source or a backup",
             source.place(),
             rows - row);
       }
@@ -169,7 +169,7 @@ final class Sparse extends Encoding {
     if (!ended || defaultsLeft > 0 || valueWaits) {
       throw EngineException.of(
           ErrorCode.CORRUPTED_DATA,
-          "%s: the positions of a sparse column do not end with the granule; the data is damaged",
+          "%s: the positions of a sparse column do not end with the granule; the data is damaged, so get it again from its source or a backup",
           source.place());
     }
   }

@@ -187,7 +187,7 @@ final class Variants extends TaggedEncoding {
     if (shared < 0) {
       throw EngineException.of(
           ErrorCode.INCORRECT_DATA,
-          "a value of %s matches no type of its Variant",
+          "a Variant column was given a value of type %s, which is not one of its types; convert the value to one of them",
           new ValueTypes().at(bytes, from, to));
     }
     return shared;

@@ -61,7 +61,7 @@ public final class ArrowCompression implements CompressionCodec.Factory {
     if (size < 0 || size > Integer.MAX_VALUE - 16) {
       throw EngineException.of(
           ErrorCode.INCORRECT_DATA,
-          "an Arrow buffer claims %d bytes uncompressed, which is impossible; the data is damaged",
+          "an Arrow buffer claims an impossible uncompressed size of %s bytes; the data is damaged, so get it again from its source or a backup",
           size);
     }
     return (int) size;
@@ -85,7 +85,11 @@ public final class ArrowCompression implements CompressionCodec.Factory {
 
   private static EngineException broken(Exception cause) {
     return new EngineException(
-        ErrorCode.CANNOT_DECOMPRESS, "a compressed Arrow buffer is damaged: " + cause, cause);
+        ErrorCode.CANNOT_DECOMPRESS,
+        "a compressed Arrow buffer cannot be decompressed: "
+            + cause
+            + "; the data is damaged, so get it again from its source or a backup",
+        cause);
   }
 
   private static final class Lz4Codec extends AbstractCompressionCodec {
@@ -140,7 +144,7 @@ public final class ArrowCompression implements CompressionCodec.Factory {
       if (said >= 0 && said != size) {
         throw EngineException.of(
             ErrorCode.CANNOT_DECOMPRESS,
-            "a compressed Arrow buffer is damaged: it holds a frame of %s bytes, expected %s",
+            "a compressed Arrow buffer holds %s bytes, expected %s; the data is damaged, so get it again from its source or a backup",
             said,
             size);
       }

@@ -24,7 +24,7 @@ final class Body {
   static EngineException refusal(@FormatString String message, Object... values) {
     return EngineException.of(
         ErrorCode.CANNOT_DECOMPRESS,
-        "the compressed data is damaged: %s",
+        "a compressed block cannot be decompressed: %s; the data is damaged, so get it again from its source or a backup",
         String.format(Locale.ROOT, message, values));
   }
 

@@ -106,7 +106,7 @@ public final class Decompressor implements AutoCloseable {
         if (out.sizeBytes() + header.uncompressedSizeBytes() > limitBytes) {
           throw EngineException.of(
               ErrorCode.TOO_LARGE_SIZE_COMPRESSED,
-              "%s: the data up to offset %s decompresses to more than the limit of %s bytes",
+              "%s: the data up to offset %s decompresses to more than the limit of %s bytes for such a file; unless the file is that large, it is damaged and must be restored",
               file,
               offset,
               limitBytes);
@@ -125,7 +125,7 @@ public final class Decompressor implements AutoCloseable {
     if (method == null || !method.readable()) {
       throw EngineException.of(
           ErrorCode.UNKNOWN_COMPRESSION_METHOD,
-          "compression method %s is not supported here",
+          "compression method %s is not supported by Coppice; have ClickHouse write the data with LZ4 or ZSTD",
           CompressionMethod.describe(methodByte));
     }
     long source = Memory.address(in);

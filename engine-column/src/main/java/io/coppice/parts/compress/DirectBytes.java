@@ -62,7 +62,7 @@ public final class DirectBytes implements AutoCloseable {
       if (needed > LIMIT_BYTES) {
         throw EngineException.of(
             ErrorCode.CANNOT_ALLOCATE_MEMORY,
-            "a buffer would need %d bytes, but the limit is %d",
+            "a buffer for compressing or decompressing would need %s bytes, but the limit is %s; process fewer or smaller values at once",
             needed,
             LIMIT_BYTES);
       }

@@ -57,7 +57,7 @@ public record FrameHeader(int methodByte, int frameSizeBytes, int uncompressedSi
     if (remainingBytes < SIZE_BYTES) {
       throw EngineException.of(
           ErrorCode.CANNOT_READ_ALL_DATA,
-          "%s: the frame at %d has %d bytes, expected at least %d; the data is cut short",
+          "%s is cut short: the compressed frame at offset %s has %s bytes, expected at least %s; the data is damaged, so get it again from its source or a backup",
           file,
           offset,
           remainingBytes,
@@ -69,8 +69,7 @@ public record FrameHeader(int methodByte, int frameSizeBytes, int uncompressedSi
     if (compressed > LIMIT_BYTES || uncompressed > LIMIT_BYTES) {
       throw EngineException.of(
           ErrorCode.TOO_LARGE_SIZE_COMPRESSED,
-          "%s: the frame at %d claims %d bytes, uncompressed %d; at most %d are possible;"
-              + " the data is damaged",
+          "%s: the frame at %s claims %s bytes, uncompressed %s, but at most %s are possible; the data is damaged, so get it again from its source or a backup",
           file,
           offset,
           compressed,
@@ -80,7 +79,7 @@ public record FrameHeader(int methodByte, int frameSizeBytes, int uncompressedSi
     if (compressed < LAYER_HEADER_BYTES) {
       throw EngineException.of(
           ErrorCode.CORRUPTED_DATA,
-          "%s: the frame at %d claims %d bytes, expected at least %d; the data is damaged",
+          "%s: the frame at %s claims %s bytes, expected at least %s; the data is damaged, so get it again from its source or a backup",
           file,
           offset,
           compressed,
@@ -89,7 +88,7 @@ public record FrameHeader(int methodByte, int frameSizeBytes, int uncompressedSi
     if (CHECKSUM_BYTES + compressed > remainingBytes) {
       throw EngineException.of(
           ErrorCode.CANNOT_READ_ALL_DATA,
-          "%s: the frame at %d claims %d bytes, but the file ends after %d; the data is cut short",
+          "%s: the frame at %s claims %s bytes, but is cut short after %s; the data is damaged, so get it again from its source or a backup",
           file,
           offset,
           CHECKSUM_BYTES + compressed,
@@ -110,8 +109,7 @@ public record FrameHeader(int methodByte, int frameSizeBytes, int uncompressedSi
     if (slot.low() != low || slot.high() != high) {
       throw EngineException.of(
           ErrorCode.CHECKSUM_DOESNT_MATCH,
-          "%s: the frame at %d (%d bytes, %s) has checksum %s, expected %016x%016x; the"
-              + " data is damaged",
+          "%s: the frame at %s (%s bytes, %s) has checksum %s, expected %016x%016x; the data is damaged, so get it again from its source or a backup",
           file,
           offset,
           frameSizeBytes,

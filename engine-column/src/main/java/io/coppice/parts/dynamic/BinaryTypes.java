@@ -115,7 +115,7 @@ public final class BinaryTypes {
       case OPAQUE ->
           throw EngineException.of(
               ErrorCode.NOT_IMPLEMENTED,
-              "values of %s are not supported here, because that type has no binary encoding",
+              "values of %s cannot be inside a Variant, Dynamic or JSON, because that type has no binary encoding; convert them to another type",
               type.text());
     };
   }
@@ -327,7 +327,7 @@ public final class BinaryTypes {
   private static EngineException unknown(int code) {
     return EngineException.of(
         ErrorCode.UNKNOWN_TYPE,
-        "a value has an unknown type, whose binary code begins with %02x; the data is damaged, or the type is not supported",
+        "a value has an unknown type, whose binary code begins with %02x; if a newer release wrote it, convert it there to a supported type. Otherwise the data is damaged, so get it again from its source or a backup",
         code);
   }
 }

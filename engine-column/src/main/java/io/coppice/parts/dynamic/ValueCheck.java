@@ -192,7 +192,7 @@ public final class ValueCheck {
     if (!holds) {
       throw EngineException.of(
           ErrorCode.INCORRECT_DATA,
-          "the bytes are not a valid stored value of %s: expected %s",
+          "the bytes are not a valid stored value of %s: expected %s; the data is damaged, so get it again from its source or a backup",
           type,
           expected);
     }

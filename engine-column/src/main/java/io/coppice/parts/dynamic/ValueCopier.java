@@ -46,7 +46,7 @@ public final class ValueCopier {
       if (in.position() < to) {
         throw EngineException.of(
             ErrorCode.INCORRECT_DATA,
-            "a Dynamic value is damaged: it has %s bytes too many",
+            "a Dynamic value has %s bytes too many; the data is damaged, so get it again from its source or a backup",
             to - in.position());
       }
     }
@@ -104,7 +104,7 @@ public final class ValueCopier {
     if (count > MAX_EMPTY_ELEMENTS && element.defaultValue().length == 0) {
       throw EngineException.of(
           ErrorCode.TOO_LARGE_ARRAY_SIZE,
-          "an array has %s elements of %s, which is too many",
+          "an array has %s elements of %s, but at most 2^20 are allowed of a type whose values take no bytes; use a shorter array",
           count,
           element);
     }
@@ -123,7 +123,7 @@ public final class ValueCopier {
     } else if (member != 255) {
       throw EngineException.of(
           ErrorCode.INCORRECT_DATA,
-          "a value of %s is damaged: it refers to type number %s, which does not exist",
+          "a value of %s refers to type number %s, which the Variant does not have; the data is damaged, so get it again from its source or a backup",
           type,
           member);
     }
@@ -132,7 +132,10 @@ public final class ValueCopier {
   private void dynamic(ValueInput in, ByteWriter out, int depth) throws IOException {
     ValueType type = in.readType(types);
     if (type.layout() != ValueType.Layout.FIXED && !VariantType.canHold(type.type())) {
-      throw EngineException.of(ErrorCode.INCORRECT_DATA, "%s cannot be inside Dynamic", type);
+      throw EngineException.of(
+          ErrorCode.INCORRECT_DATA,
+          "a Dynamic value claims the type %s, which cannot be inside Dynamic; write the value with another type",
+          type);
     }
     copy(type, in, out.bytes(type.code()), depth);
   }
@@ -164,7 +167,7 @@ public final class ValueCopier {
       if (count < 0 || count > Integer.MAX_VALUE) {
         throw EngineException.of(
             ErrorCode.INCORRECT_DATA,
-            "the state of an aggregate function claims more than 2 GiB; the data is damaged");
+            "the state of an aggregate function claims more than 2 GiB; the data is damaged, so get it again from its source or a backup");
       }
       in.copy((int) count, out);
     }

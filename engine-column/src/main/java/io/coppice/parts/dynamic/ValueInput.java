@@ -76,7 +76,7 @@ public abstract class ValueInput {
     }
     throw EngineException.of(
         ErrorCode.INCORRECT_DATA,
-        "a binary value is damaged: a variable-length number in it has more than 64 bits");
+        "a variable-length number in a binary value has more than 64 bits; the data is damaged, so get it again from its source or a backup");
   }
 
   /** A count or a size. */
@@ -144,7 +144,7 @@ public abstract class ValueInput {
       if (count > end - at) {
         throw EngineException.of(
             ErrorCode.CANNOT_READ_ALL_DATA,
-            "a binary value is cut short: it ends %s bytes early",
+            "a binary value is cut short: it ends %s bytes early; the data is damaged, so get it again from its source or a backup",
             count - (end - at));
       }
     }

@@ -136,7 +136,7 @@ public record ChecksumsFile(SortedMap<String, Entry> files) {
     if (!FIRST_LINE.matcher(head).matches() || end == bytes.length) {
       throw EngineException.of(
           ErrorCode.CANNOT_PARSE_INPUT_ASSERTION_FAILED,
-          "%s, line 1: expected 'checksums format version: 4', found '%s'; the file is damaged",
+          "%s, line 1: expected 'checksums format version: 4', found '%s'; the file is damaged, so restore the part from a replica or a backup",
           name,
           head);
     }
@@ -153,7 +153,7 @@ public record ChecksumsFile(SortedMap<String, Entry> files) {
       default ->
           throw EngineException.of(
               ErrorCode.UNKNOWN_FORMAT,
-              "%s: it begins with '%s', expected version 1 to 4; it is damaged, or a newer release wrote it",
+              "%s begins with '%s', expected version 1 to 4; if a newer release wrote it, use that release. Otherwise the file is damaged, so restore the part from a replica or a backup",
               name,
               head);
     }
@@ -176,7 +176,7 @@ public record ChecksumsFile(SortedMap<String, Entry> files) {
       } else {
         throw EngineException.of(
             ErrorCode.INCORRECT_DATA,
-            "%s: the compression flag of %s is %s, expected 0 or 1; the file is damaged",
+            "%s: the compression flag of %s is %s, expected 0 or 1; the file is damaged, so restore the part from a replica or a backup",
             in.name(),
             file,
             compressed);
@@ -191,7 +191,7 @@ public record ChecksumsFile(SortedMap<String, Entry> files) {
     if (size < 0 || contentSize < 0) {
       throw EngineException.of(
           ErrorCode.INCORRECT_DATA,
-          "%s: the sizes of %s are impossible: %s bytes, uncompressed %s; the file is damaged",
+          "%s: the sizes of %s are impossible: %s bytes, uncompressed %s; the file is damaged, so restore the part from a replica or a backup",
           name,
           file,
           Long.toUnsignedString(size),
@@ -206,7 +206,10 @@ public record ChecksumsFile(SortedMap<String, Entry> files) {
     FileNames.checkStaysInside(file, name);
     if (files.put(file, entry) != null) {
       throw EngineException.of(
-          ErrorCode.INCORRECT_DATA, "%s: %s appears twice; the file is damaged", name, file);
+          ErrorCode.INCORRECT_DATA,
+          "%s: the entry %s appears twice; the file is damaged, so restore the part from a replica or a backup",
+          name,
+          file);
     }
   }
 

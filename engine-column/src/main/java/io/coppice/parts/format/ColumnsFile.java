@@ -63,7 +63,10 @@ public record ColumnsFile(List<Column> columns) {
       }
       if (!names.add(column)) {
         throw EngineException.of(
-            ErrorCode.DUPLICATE_COLUMN, "%s: column %s appears twice", name, column);
+            ErrorCode.DUPLICATE_COLUMN,
+            "%s: column %s appears twice; the file is damaged, so restore the part from a replica or a backup",
+            name,
+            column);
       }
       columns.add(new Column(column, type));
     }

@@ -43,7 +43,7 @@ public enum FormatVersionFile {
     }
     throw EngineException.of(
         ErrorCode.UNKNOWN_FORMAT,
-        "%s: expected version 0 or 1, found '%s'; it is damaged, or a newer release wrote it",
+        "%s: expected version 0 or 1, found '%s'; if a newer release wrote it, use that release. Otherwise the file is damaged, so restore it from a backup",
         name,
         text.substring(0, Math.min(20, text.length())));
   }

@@ -107,7 +107,7 @@ final class Json {
   static EngineException broken(JsonParser in, String expected) {
     return EngineException.of(
         ErrorCode.CORRUPTED_DATA,
-        "expected %s at character %s; the file is damaged, or a newer release wrote it",
+        "the JSON is not valid for this file: expected %s at character %s; if a newer release wrote it, use that release. Otherwise the file is damaged, so restore the part from a replica or a backup",
         expected,
         in.currentTokenLocation().getCharOffset() < 0
             ? in.currentTokenLocation().getByteOffset()

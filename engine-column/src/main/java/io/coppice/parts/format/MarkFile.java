@@ -80,7 +80,7 @@ public final class MarkFile {
     if (plain.length % entryBytes != 0) {
       throw EngineException.of(
           ErrorCode.CANNOT_READ_ALL_DATA,
-          "%s: %d bytes are not whole marks of %d bytes; the file is damaged",
+          "%s has %s bytes, which is not a multiple of the %s bytes of a mark; the file is damaged, so restore the part from a replica or a backup",
           name,
           plain.length,
           entryBytes);
@@ -117,7 +117,7 @@ public final class MarkFile {
         if (rows < 0 || rows > Integer.MAX_VALUE || (rows == 0 && mark + 1 < markCount)) {
           throw EngineException.of(
               ErrorCode.CORRUPTED_DATA,
-              "%s: mark %d of %d says that its granule has %s rows; the file is damaged",
+              "%s: mark %s of %s says that its granule has %s rows, which is impossible; the file is damaged, so restore the part from a replica or a backup",
               name,
               mark,
               markCount,
@@ -131,7 +131,7 @@ public final class MarkFile {
     int at = mark * stride + 2 * place;
     return EngineException.of(
         ErrorCode.CORRUPTED_DATA,
-        "%s: mark %s of %s, entry %s (offset %s, %s in the frame) %s; the file is damaged",
+        "%s: mark %s of %s, entry %s (offset %s, %s in the frame) %s; the file is damaged, so restore the part from a replica or a backup",
         name,
         mark,
         markCount,

@@ -56,7 +56,7 @@ public final class MinMaxFile {
     if (rowCount != 2 || !in.atEnd()) {
       throw EngineException.of(
           ErrorCode.CORRUPTED_DATA,
-          "%s is damaged: it has %d bytes, but %d values of type %s take %d",
+          "%s has %s bytes, but %s values of type %s take %s; the file is damaged, so restore the part from a replica or a backup",
           name,
           bytes.length,
           rowCount,

@@ -66,7 +66,7 @@ public record MutationFile(Instant createTime, String commands) {
   private static EngineException broken(String name, String expected) {
     return EngineException.of(
         ErrorCode.CANNOT_PARSE_INPUT_ASSERTION_FAILED,
-        "%s: expected %s; the mutation's file is damaged",
+        "%s: expected %s; the mutation's file is damaged, so restore the table from a backup",
         name,
         expected);
   }

@@ -66,7 +66,7 @@ public record PackedFile(int version, List<Entry> entries) {
     if (version > 1) {
       throw EngineException.of(
           ErrorCode.UNKNOWN_FORMAT,
-          "%s: its format version is %s, expected 0 or 1; it is damaged, or a newer release wrote it",
+          "%s: its format version is %s, expected 0 or 1; if a newer release wrote it, use that release. Otherwise the file is damaged, so restore the part from a replica or a backup",
           name,
           version);
     }
@@ -75,7 +75,7 @@ public record PackedFile(int version, List<Entry> entries) {
     if (count < 0 || count > in.remaining() / shortest) {
       throw EngineException.of(
           ErrorCode.INCORRECT_DATA,
-          "%s is damaged: it claims %s files in %d bytes",
+          "%s claims %s files, which cannot fit in its %s bytes; the file is damaged, so restore the part from a replica or a backup",
           name,
           Long.toUnsignedString(count),
           in.remaining());
@@ -87,7 +87,10 @@ public record PackedFile(int version, List<Entry> entries) {
       String file = FileNames.checkStaysInside(in.string(255), name);
       if (!names.add(file)) {
         throw EngineException.of(
-            ErrorCode.INCORRECT_DATA, "%s: %s appears twice; the file is damaged", name, file);
+            ErrorCode.INCORRECT_DATA,
+            "%s: the entry %s appears twice; the file is damaged, so restore the part from a replica or a backup",
+            name,
+            file);
       }
       places.add(new Place(file, in.u64(), in.u64(), version == 0 ? 0 : in.u64()));
     }
@@ -96,7 +99,7 @@ public record PackedFile(int version, List<Entry> entries) {
       if (place.offset() != in.offset() || place.size() < 0 || place.size() > in.remaining()) {
         throw EngineException.of(
             ErrorCode.INCORRECT_DATA,
-            "%s: %s at %d with %d bytes, expected it at %d with at most %d; the file is damaged",
+            "%s lists %s at offset %s with %s bytes, expected it at %s with at most %s; the file is damaged, so restore the part from a replica or a backup",
             name,
             place.name(),
             place.offset(),

@@ -38,7 +38,7 @@ public final class PartitionFile {
     if (rowCount != 1 || !in.atEnd()) {
       throw EngineException.of(
           ErrorCode.CORRUPTED_DATA,
-          "%s is damaged: it has %d bytes, but the partition key takes %d",
+          "%s has %s bytes, but the partition key takes %s; the file is damaged, so restore the part from a replica or a backup",
           name,
           bytes.length,
           in.offset());

@@ -58,7 +58,7 @@ public final class PrimaryIndexFile {
     if (rowCount != markCount || !in.atEnd()) {
       throw EngineException.of(
           ErrorCode.CORRUPTED_DATA,
-          "%s is damaged: it has %d keys and %d further bytes, expected %d keys, one for each mark",
+          "%s has %s keys and %s further bytes, expected %s keys, one for each mark; the file is damaged, so restore the part from a replica or a backup",
           name,
           rowCount,
           in.remaining(),

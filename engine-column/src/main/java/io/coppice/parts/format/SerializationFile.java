@@ -153,7 +153,7 @@ public record SerializationFile(
       if (version < 0) {
         throw EngineException.of(
             ErrorCode.CORRUPTED_DATA,
-            "%s: the member 'version' is missing; the file is damaged",
+            "%s: the member 'version' is missing; the file is damaged, so restore the part from a replica or a backup",
             file);
       }
       return new SerializationFile(version, propagate, typeVersions, List.copyOf(columns.values()));

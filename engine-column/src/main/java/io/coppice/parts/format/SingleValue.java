@@ -152,7 +152,7 @@ public abstract class SingleValue {
       if (alwaysNull && in.peek() == 0) {
         throw EngineException.of(
             ErrorCode.INCORRECT_DATA,
-            "%s: it holds a value of type Nothing, which cannot be stored; the file is damaged",
+            "%s holds a value of type Nothing, which cannot be stored; the file is damaged, so restore the part from a replica or a backup",
             in.name());
       }
       fillSkippedRows(vector, row);

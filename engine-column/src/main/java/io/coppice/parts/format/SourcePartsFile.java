@@ -58,7 +58,7 @@ public record SourcePartsFile(List<Source> sources) {
     if (version != 0) {
       throw EngineException.of(
           ErrorCode.UNKNOWN_FORMAT,
-          "%s: its format version is %s, expected 0; it is damaged, or a newer release wrote it",
+          "%s: its format version is %s, expected 0; if a newer release wrote it, use that release. Otherwise the file is damaged, so restore the part from a replica or a backup",
           name,
           version);
     }
@@ -66,7 +66,7 @@ public record SourcePartsFile(List<Source> sources) {
     if (count < 0 || count > in.remaining() / SHORTEST_SOURCE) {
       throw EngineException.of(
           ErrorCode.INCORRECT_DATA,
-          "%s is damaged: it claims %s parts in %d bytes",
+          "%s claims %s parts, which cannot fit in its %s bytes; the file is damaged, so restore the part from a replica or a backup",
           name,
           Long.toUnsignedString(count),
           in.remaining());

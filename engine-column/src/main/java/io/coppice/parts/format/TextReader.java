@@ -169,7 +169,7 @@ final class TextReader {
     String found = text.substring(at, Math.min(text.length(), at + 40)).replace("\n", "\\n");
     return EngineException.of(
         ErrorCode.CANNOT_PARSE_INPUT_ASSERTION_FAILED,
-        "%s, line %d: expected %s, found '%s'; the file is damaged",
+        "%s, line %s: expected %s, found '%s'; the file is damaged, so restore the part from a replica or a backup",
         name,
         line,
         expected,

@@ -112,7 +112,7 @@ public record TtlFile(List<Rule> columns, Optional<Times> table, Map<RuleKind, L
     if (subject[0] == null) {
       throw EngineException.of(
           ErrorCode.CORRUPTED_DATA,
-          "a TTL rule lacks the member '%s'; the file is damaged",
+          "a TTL rule lacks the member '%s'; the file is damaged, so restore the part from a replica or a backup",
           subjectName);
     }
     return new Rule(subject[0], times);
@@ -140,7 +140,7 @@ public record TtlFile(List<Rule> columns, Optional<Times> table, Map<RuleKind, L
     if (seconds[0] == Long.MIN_VALUE || seconds[1] == Long.MIN_VALUE) {
       throw EngineException.of(
           ErrorCode.CORRUPTED_DATA,
-          "a TTL rule lacks the member 'min' or 'max'; the file is damaged");
+          "a TTL rule lacks the member 'min' or 'max'; the file is damaged, so restore the part from a replica or a backup");
     }
     return new Times(seconds[0], seconds[1], finished[0]);
   }

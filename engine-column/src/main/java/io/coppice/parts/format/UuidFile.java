@@ -29,7 +29,7 @@ public record UuidFile(UUID uuid) {
     if (!text.matches("[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}")) {
       throw EngineException.of(
           ErrorCode.CANNOT_PARSE_UUID,
-          "%s: expected a UUID of 36 characters, found %d bytes that are not a UUID",
+          "%s: expected a UUID of 36 characters, found %s bytes that are not a UUID; the file is damaged, so restore the part from a replica or a backup",
           name,
           bytes.length);
     }

@@ -164,7 +164,7 @@ public final class FileNames {
     if (!staysInside(name)) {
       throw EngineException.of(
           ErrorCode.INCORRECT_FILE_NAME,
-          "%s: '%s' is not the name of a file in a part",
+          "%s lists '%s', which is not the name of a file in a part; the file is damaged, so restore the part from a replica or a backup",
           from,
           name.length() > 300 ? name.substring(0, 300) + "…" : name);
     }

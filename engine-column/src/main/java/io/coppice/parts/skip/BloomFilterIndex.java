@@ -323,7 +323,7 @@ final class BloomFilterIndex extends SkipIndex {
     if (count < 0 || count > most) {
       throw EngineException.of(
           ErrorCode.INCORRECT_DATA,
-          "%s is damaged: it claims a filter of %s values in %d bytes",
+          "%s claims a bloom filter of %s values, which cannot fit in its %s bytes; the file is damaged, so restore the part from a replica or a backup",
           in.name(),
           Long.toUnsignedString(count),
           in.remaining());

@@ -67,7 +67,7 @@ final class BulkValues {
       if (version != 1) {
         throw EngineException.of(
             ErrorCode.INCORRECT_DATA,
-            "%s: a dictionary of version %d before offset %d, expected 1; the file is damaged",
+            "%s has a dictionary of version %s before offset %s, expected version 1; the file is damaged, so restore the part from a replica or a backup",
             in.name(),
             version,
             in.offset());
@@ -202,7 +202,7 @@ final class BulkValues {
     if (!known || keyCount <= 0 || keyCount > in.remaining()) {
       throw EngineException.of(
           ErrorCode.INCORRECT_DATA,
-          "%s: a dictionary with flags %x and %s keys before offset %d; the file is damaged",
+          "%s has an invalid dictionary, with flags %x and %s keys, before offset %s; the file is damaged, so restore the part from a replica or a backup",
           in.name(),
           flags,
           Long.toUnsignedString(keyCount),
@@ -222,7 +222,7 @@ final class BulkValues {
       if (rowCount != count || index < 0 || index >= keyCount) {
         throw EngineException.of(
             ErrorCode.INCORRECT_DATA,
-            "%s: the dictionary index %s is beyond the %s keys, at row %s of %s; the file is damaged",
+            "%s: the dictionary index %s is beyond the %s keys, at row %s of %s; the file is damaged, so restore the part from a replica or a backup",
             in.name(),
             index,
             keyCount,
@@ -307,7 +307,7 @@ final class BulkValues {
       if (end < before || end > in.remaining()) {
         throw EngineException.of(
             ErrorCode.INCORRECT_DATA,
-            "%s: an array that ends at element %s after %d; the file is damaged",
+            "%s has an array with the impossible end %s, after one that ends at element %s; the file is damaged, so restore the part from a replica or a backup",
             in.name(),
             Long.toUnsignedString(end),
             before);

@@ -104,7 +104,7 @@ final class SetIndex extends SkipIndex {
     if (count < 0 || count > in.remaining()) {
       throw EngineException.of(
           ErrorCode.INCORRECT_DATA,
-          "%s is damaged: it claims a set of %s values in %d bytes",
+          "%s claims a set of %s values, which cannot fit in its %s bytes; the file is damaged, so restore the part from a replica or a backup",
           in.name(),
           Long.toUnsignedString(count),
           in.remaining());

@@ -52,7 +52,9 @@ public abstract class StateLayout {
         .orElseThrow(
             () ->
                 EngineException.of(
-                    ErrorCode.NOT_IMPLEMENTED, "states of %s are not supported yet", type.text()));
+                    ErrorCode.NOT_IMPLEMENTED,
+                    "states of %s are not supported yet; store the function's result or the original values instead",
+                    type.text()));
   }
 
   /** Whether groupArray keeps values of a type as they are, not each with its size. */
@@ -106,7 +108,7 @@ public abstract class StateLayout {
     if (end < to) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "the value is not a single state of an aggregate function: %s bytes are left after the state",
+          "the value is not a single state of an aggregate function: %s bytes are left after the state; compute the state again from the original rows",
           to - end);
     }
   }
@@ -138,7 +140,7 @@ public abstract class StateLayout {
       if (count > end - at) {
         throw EngineException.of(
             ErrorCode.CANNOT_READ_ALL_DATA,
-            "a state of an aggregate function is cut short: expected %s more bytes, found %s",
+            "a state of an aggregate function is cut short: expected %s more bytes, found %s; the data is damaged, so get it again from its source or a backup",
             count,
             end - at);
       }
@@ -225,7 +227,7 @@ public abstract class StateLayout {
     if (count < 0 || count > Integer.MAX_VALUE) {
       throw EngineException.of(
           ErrorCode.TOO_LARGE_ARRAY_SIZE,
-          "a state of an aggregate function claims an impossible %s elements",
+          "a state of an aggregate function is damaged: it claims an impossible %s elements; compute the state again from the original rows",
           Long.toUnsignedString(count));
     }
     if (size > 0) {

@@ -33,7 +33,9 @@ public abstract class Source implements AutoCloseable {
    */
   public void seek(long offset, long inFrame) {
     throw EngineException.of(
-        ErrorCode.INCORRECT_DATA, "%s: a mark is outside a part; the part is damaged", place());
+        ErrorCode.INCORRECT_DATA,
+        "%s: the data refers to a mark, which only a file of a part can have; the data is damaged, so get it again from its source or a backup",
+        place());
   }
 
   /** Reads {@code sizeBytes} bytes to {@code to}. */
@@ -164,7 +166,7 @@ public abstract class Source implements AutoCloseable {
     }
     throw EngineException.of(
         ErrorCode.CORRUPTED_DATA,
-        "%s: a number of more than 64 bits; the data is damaged",
+        "%s: a variable-length number has more than 64 bits; the data is damaged, so get it again from its source or a backup",
         place());
   }
 
@@ -190,7 +192,7 @@ public abstract class Source implements AutoCloseable {
   private EngineException short_(long wanted, long missing) {
     return EngineException.of(
         ErrorCode.CANNOT_READ_ALL_DATA,
-        "%s: the data ends %d bytes before the end of a value of %d bytes",
+        "%s: the data ends %s bytes before the end of a value of %s bytes; it is cut short or damaged, so get it again from its source or a backup",
         place(),
         missing,
         wanted);

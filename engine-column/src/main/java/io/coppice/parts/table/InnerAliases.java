@@ -48,7 +48,7 @@ public final class InnerAliases {
           } else if (++uses > MAX_USES) {
             throw EngineException.of(
                 ErrorCode.TOO_BIG_AST,
-                "a column's default uses its aliases more than %d times; simplify it",
+                "the default expression of a column refers more than %s times to aliases that it defines with AS; simplify it",
                 MAX_USES);
           }
           Expression whole = new Expression.Parenthesized(expand(meant));

@@ -158,7 +158,7 @@ public record TableDefinition(
                 () ->
                     EngineException.of(
                         ErrorCode.UNKNOWN_STORAGE,
-                        "table %s has engine %s; only the MergeTree engines have parts",
+                        "table %s has engine %s, but only the MergeTree engines have parts; give the CREATE TABLE of a MergeTree table",
                         table,
                         engine.name()));
     List<Expression> arguments = new ArrayList<>(engine.arguments());

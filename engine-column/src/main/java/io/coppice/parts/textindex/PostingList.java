@@ -252,7 +252,7 @@ record PostingList(int flags, int rowCount, int[] embedded, List<Block> blocks) 
   private static EngineException damaged(TextIndexReader.Files files, Block at, String expected) {
     return EngineException.of(
         ErrorCode.CORRUPTED_DATA,
-        "%s: the posting list at %d does not have %s, as the dictionary says; the text index is damaged",
+        "%s: the posting list at %s does not have %s, which the index's dictionary promises; the text index is damaged, so restore the part from a replica or a backup",
         files.postingsName(),
         at.offset,
         expected);

@@ -205,7 +205,7 @@ public final class TextIndexReader {
         if (blockOf(token) != number || Arrays.compareUnsigned(before, token) >= 0) {
           throw EngineException.of(
               ErrorCode.CORRUPTED_DATA,
-              "%s: token %d of block %d is out of order; the text index is damaged",
+              "%s: token %s of block %s is out of order; the text index is damaged, so restore the part from a replica or a backup",
               in.name(),
               block.place(),
               number);

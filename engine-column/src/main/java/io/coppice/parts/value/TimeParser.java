@@ -311,7 +311,11 @@ public final class TimeParser {
           nanos / (int) POWERS[NANO_DIGITS - scale] - borrowed * POWERS[scale]);
     } catch (ArithmeticException e) {
       return wrong(
-          ErrorCode.DECIMAL_OVERFLOW, "a time that fits 64 bits of its unit", bytes, from, to);
+          ErrorCode.DECIMAL_OVERFLOW,
+          "a time that fits 64 bits of its unit (a DateTime64 of a smaller scale holds more years)",
+          bytes,
+          from,
+          to);
     }
   }
 

@@ -203,7 +203,7 @@ public abstract class ValuePrinter {
       case OPAQUE ->
           throw EngineException.of(
               ErrorCode.NOT_IMPLEMENTED,
-              "values of type %s cannot be printed as text",
+              "values of type %s cannot be printed as text, because that type is not supported; leave the column out",
               type.text());
     };
   }

@@ -52,7 +52,9 @@ public final class DocumentConstants {
         || !(call.arguments().get(1) instanceof StringLiteral name)
         || !(Parser.type(name.value()) instanceof DataType.JsonType type)) {
       throw EngineException.of(
-          ErrorCode.BAD_ARGUMENTS, "%s: expected hexadecimal digits and a JSON type", FUNCTION);
+          ErrorCode.BAD_ARGUMENTS,
+          "the internal function %s takes two constant strings, hexadecimal digits and a JSON type; to write a JSON constant, cast its text to JSON instead",
+          FUNCTION);
     }
     byte[] bytes = HexFormat.of().parseHex(hex.value());
     new ValueCheck(ValueType.of(type)).check(bytes, 0, bytes.length);

@@ -96,7 +96,7 @@ public final class PinnedSettings {
   private static EngineException malformed() {
     return EngineException.of(
         ErrorCode.BAD_ARGUMENTS,
-        "%s: expected a lambda, and then the names and values of settings that change values",
+        "the internal function %s takes a lambda, and then pairs of a setting's name and its value, only for settings that affect results; write the expression without it, and use SETTINGS",
         FUNCTION);
   }
 }

@@ -70,7 +70,7 @@ final class TextConversions {
           case NOTHING, NULLABLE, LOW_CARDINALITY, ALIAS, OPAQUE ->
               throw EngineException.of(
                   ErrorCode.NOT_IMPLEMENTED,
-                  "%s: reading %s from text is not supported here",
+                  "%s: a string cannot be converted to %s, because that type cannot be read from text; choose another type",
                   call.name(),
                   to.text());
         };

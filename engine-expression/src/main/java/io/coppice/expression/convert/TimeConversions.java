@@ -218,7 +218,7 @@ public final class TimeConversions {
             if (second < least || second > most) {
               throw EngineException.of(
                   ErrorCode.DECIMAL_OVERFLOW,
-                  "%s: %d seconds of %s do not fit %s",
+                  "%s: a time of %s seconds since 1970, of type %s, is outside the range of %s; use a wider type",
                   call.name(),
                   second,
                   from.text(),

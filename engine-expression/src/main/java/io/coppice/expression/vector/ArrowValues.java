@@ -76,7 +76,7 @@ public final class ArrowValues {
     }
     throw EngineException.of(
         ErrorCode.NOT_IMPLEMENTED,
-        "an Arrow vector %s cannot be read as %s",
+        "the Arrow vector %s cannot be read as %s; give a vector of the Arrow type that corresponds to that SQL type",
         vector.getField(),
         type.text());
   }

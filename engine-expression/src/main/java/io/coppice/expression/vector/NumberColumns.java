@@ -30,7 +30,9 @@ public final class NumberColumns {
   public static double finite(double value) {
     if (!Double.isFinite(value)) {
       throw EngineException.of(
-          ErrorCode.CANNOT_CONVERT_TYPE, "expected a finite number, found %s", FloatText.of(value));
+          ErrorCode.CANNOT_CONVERT_TYPE,
+          "the conversion expected a finite number, found %s; replace such values with ifNotFinite",
+          FloatText.of(value));
     }
     return value;
   }

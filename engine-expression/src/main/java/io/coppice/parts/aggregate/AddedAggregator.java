@@ -27,7 +27,9 @@ final class AddedAggregator extends Aggregator {
     String name = function.declaration().name();
     if (use != StateUse.NONE) {
       throw EngineException.of(
-          ErrorCode.NOT_IMPLEMENTED, "the states of the Java function %s cannot be stored", name);
+          ErrorCode.NOT_IMPLEMENTED,
+          "the states of the Java function %s cannot be stored or merged; call it without -State and -Merge, and store its result",
+          name);
     }
     if (!parameters.isEmpty()) {
       throw EngineException.of(

@@ -284,7 +284,7 @@ public abstract class Aggregator implements AutoCloseable {
   private EngineException stateless() {
     return EngineException.of(
         ErrorCode.NOT_IMPLEMENTED,
-        "states of an aggregate function whose result is %s are not supported yet",
+        "states of an aggregate function whose result is %s are not supported yet; call it without -State and -Merge, and store its result",
         type.text());
   }
 

@@ -267,7 +267,7 @@ final class Events extends BlockAggregator {
     if (step > conditionCount) {
       throw EngineException.of(
           ErrorCode.INCORRECT_DATA,
-          "a state of windowFunnel is damaged: it refers to condition %s, which the function does not have",
+          "a state of windowFunnel is damaged: it refers to condition %s, which the function does not have; compute the state again from the original rows",
           step);
     }
     return 1L << step >>> 1;

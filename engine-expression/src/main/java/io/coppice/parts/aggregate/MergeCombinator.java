@@ -51,7 +51,7 @@ final class MergeCombinator extends Combinator {
       if (reader.remaining() != 0) {
         throw EngineException.of(
             ErrorCode.INCORRECT_DATA,
-            "a state of %s is damaged: it has %d bytes too many",
+            "a state of %s is damaged: it has %s bytes too many; compute the state again from the original rows",
             name,
             reader.remaining());
       }

@@ -194,7 +194,7 @@ final class Reservoirs extends Aggregator {
         || !(first || generator.matches(GENERATOR + "[0-9]{1,20}"))) {
       throw EngineException.of(
           ErrorCode.INCORRECT_DATA,
-          "a state of quantile is damaged or not supported: it samples %s of %s values with the random generator '%s', expected a sample of %s and a generator with multiplier %s",
+          "a state of quantile is damaged or not supported: it samples %s of %s values with the random generator '%s', expected a sample of %s and a generator with multiplier %s; compute the state again from the original rows",
           Long.toUnsignedString(most),
           Long.toUnsignedString(readTotal),
           generator,

@@ -326,7 +326,9 @@ final class SeriesFunctions {
   private static Resolved concatenation(Call call) {
     if (call.one() != PlainType.STRING) {
       throw EngineException.of(
-          ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT, "%s takes a String here; use toString", call.name());
+          ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
+          "aggregate function %s takes only a String; convert the argument with toString",
+          call.name());
     }
     if (call.given().size() > 2
         || !(call.given().isEmpty() || call.given().get(0) instanceof String)) {

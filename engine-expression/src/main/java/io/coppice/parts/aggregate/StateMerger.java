@@ -102,7 +102,7 @@ public final class StateMerger implements AutoCloseable {
     if (reader.remaining() > 0) {
       throw EngineException.of(
           ErrorCode.INCORRECT_DATA,
-          "%d states of %s are damaged: they have %d bytes too many",
+          "%s states of %s are damaged: they have %s bytes too many; compute the states again from the original rows",
           count,
           type.text(),
           reader.remaining());

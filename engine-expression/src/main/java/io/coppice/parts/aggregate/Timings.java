@@ -306,7 +306,9 @@ final class Timings extends BlockAggregator {
     }
     for (int place = from.u16(); place != MAX_VALUE; place = from.u16()) {
       if (place >= COUNTERS) {
-        throw new EngineException(ErrorCode.INCORRECT_DATA, "a state of quantileTiming is damaged");
+        throw new EngineException(
+            ErrorCode.INCORRECT_DATA,
+            "a state of quantileTiming is damaged; compute the state again from the original rows");
       }
       array[start + place] += from.u64();
     }

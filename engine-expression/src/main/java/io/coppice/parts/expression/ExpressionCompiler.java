@@ -339,7 +339,7 @@ public final class ExpressionCompiler {
     if (!call.parameters().isEmpty()) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "%s: functions with parameters cannot be evaluated here",
+          "%s cannot be evaluated here: only aggregate functions take parameters in a first pair of brackets, and only functions of single rows are allowed here",
           call.text());
     }
     if (PinnedSettings.isCall(call)) {

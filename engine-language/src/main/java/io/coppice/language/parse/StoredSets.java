@@ -131,7 +131,7 @@ public final class StoredSets {
       if (!text.startsWith(LINE, start) || space < 0 || space > end) {
         throw new EngineException(
             ErrorCode.CORRUPTED_DATA,
-            "a stored mutation is damaged: the results of its subqueries cannot be read");
+            "a stored mutation is damaged: the results of its subqueries cannot be read; stop it with KILL MUTATION");
       }
       sets.put(text.substring(start + LINE.length(), space), new Members(text, space + 1, end));
       start = end;

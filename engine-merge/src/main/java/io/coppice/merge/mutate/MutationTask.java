@@ -415,7 +415,7 @@ public final class MutationTask implements AutoCloseable {
     if (cancelled) {
       throw EngineException.of(
           ErrorCode.ABORTED,
-          "table %s: the mutation that was writing %s was cancelled",
+          "table %s: the mutation that was writing %s was cancelled; system.mutations shows whether it is still to be done",
           table.name(),
           directory);
     }

@@ -294,7 +294,7 @@ public final class MergeTask implements AutoCloseable {
     if (cancelled) {
       throw EngineException.of(
           ErrorCode.ABORTED,
-          "table %s: the merge that was writing %s was cancelled",
+          "table %s: the merge that was writing %s was cancelled; its source parts are unchanged, and can be merged later",
           table.name(),
           directory);
     }

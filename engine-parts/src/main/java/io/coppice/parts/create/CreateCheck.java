@@ -248,7 +248,10 @@ public final class CreateCheck {
     for (String name : names) {
       if (table.column(name).filter(column -> !column.stored()).isPresent()) {
         throw EngineException.of(
-            ErrorCode.UNKNOWN_IDENTIFIER, "%s uses column %s, which is not stored", user, name);
+            ErrorCode.UNKNOWN_IDENTIFIER,
+            "%s uses column %s, which is not stored, because it is ALIAS or EPHEMERAL; use stored columns only",
+            user,
+            name);
       }
     }
   }

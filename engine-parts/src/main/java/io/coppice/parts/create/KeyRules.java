@@ -72,7 +72,7 @@ final class KeyRules {
     if (column.type().contains(DataType::isVariantOrDynamic)) {
       throw EngineException.of(
           ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
-          "the partition key uses %s of type %s, which has no least value; declare the path's type, or use a subcolumn of one type",
+          "the partition key uses %s of type %s, whose values have no order; use a subcolumn of one type, or declare the type of the JSON path",
           name,
           column.type().text());
     }
@@ -116,7 +116,9 @@ final class KeyRules {
     } catch (EngineException e) {
       throw new EngineException(
           ErrorCode.UNKNOWN_IDENTIFIER,
-          "a key of the table uses " + name + ", which is no longer a column",
+          "a key of the table uses "
+              + name
+              + ", which is no longer a column; a column of a key must be kept",
           e);
     }
   }

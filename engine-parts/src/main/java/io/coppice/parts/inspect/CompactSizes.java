@@ -92,7 +92,7 @@ public final class CompactSizes {
     if (to < from) {
       throw EngineException.of(
           ErrorCode.CORRUPTED_DATA,
-          "%s: the marks of a granule are not in the order of its columns; the part is damaged",
+          "%s: the marks of a granule are not in the order of its columns; the part is damaged, so restore it from a replica or a backup",
           FILE);
     }
     uncompressed[column] += to - from;
@@ -163,7 +163,7 @@ public final class CompactSizes {
       if (frame < 0) {
         throw EngineException.of(
             ErrorCode.CORRUPTED_DATA,
-            "%s: a mark points to %d, no frame starts there; the part is damaged",
+            "%s: a mark points to offset %s, but no compressed frame starts there; the part is damaged, so restore it from a replica or a backup",
             FILE,
             offset);
       }

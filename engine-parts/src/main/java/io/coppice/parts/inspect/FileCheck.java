@@ -163,9 +163,9 @@ final class FileCheck implements AutoCloseable {
                   label,
                   at,
                   ErrorCode.CANNOT_READ_ALL_DATA,
-                  "the frame has "
+                  "the compressed frame claims "
                       + header.frameSizeBytes()
-                      + " bytes, only "
+                      + " bytes, but only "
                       + have
                       + " could be read"));
           found.whole = false;

@@ -206,7 +206,9 @@ final class KeyCheck implements AutoCloseable {
       } else {
         faults.accept(
             Fault.of(
-                file, ErrorCode.NO_FILE_IN_DATA_PART, "not there, though the table has a key"));
+                file,
+                ErrorCode.NO_FILE_IN_DATA_PART,
+                "the file of the primary index is missing, though the table has a primary key"));
       }
     }
     boolean partitionKnown = partition.size() == table.partitionKey().size();
@@ -305,7 +307,7 @@ final class KeyCheck implements AutoCloseable {
             Fault.of(
                 PartitionFile.NAME,
                 ErrorCode.UNEXPECTED_FILE_IN_DATA_PART,
-                "there, though the table has no partition key"));
+                "the part has this file of a partition value, though the table has no partition key"));
       }
       return;
     }
@@ -314,7 +316,7 @@ final class KeyCheck implements AutoCloseable {
           Fault.of(
               PartitionFile.NAME,
               ErrorCode.NO_FILE_IN_DATA_PART,
-              "not there, though the table has a partition key"));
+              "the file of the partition value is missing, though the table has a partition key"));
       return;
     }
     attempt(PartitionFile.NAME, this::readPartition);
@@ -342,7 +344,11 @@ final class KeyCheck implements AutoCloseable {
           Fault.of(
               PartitionFile.NAME,
               ErrorCode.CORRUPTED_DATA,
-              "it means partition " + id + ", expected " + named.get() + " by the part's name"));
+              "the file names partition "
+                  + id
+                  + ", expected "
+                  + named.get()
+                  + " by the part's name"));
     }
   }
 
@@ -465,7 +471,11 @@ final class KeyCheck implements AutoCloseable {
             Fault.of(
                 "",
                 ErrorCode.CORRUPTED_DATA,
-                "row " + row + " comes before row " + (row - 1) + " by the sorting key"));
+                "the part's rows are not sorted: row "
+                    + row
+                    + " comes before row "
+                    + (row - 1)
+                    + " by the sorting key"));
   }
 
   private void comparePartition(List<FieldVector> values, long from, int rows) {
@@ -481,7 +491,11 @@ final class KeyCheck implements AutoCloseable {
             Fault.of(
                 "",
                 ErrorCode.CORRUPTED_DATA,
-                "its rows are of partition " + id + ", expected " + named.get() + " by its name"));
+                "the part's rows are of partition "
+                    + id
+                    + ", expected "
+                    + named.get()
+                    + " by its name"));
       }
       List<FieldVector> first = new ArrayList<>();
       for (FieldVector value : values) {

@@ -198,7 +198,14 @@ public final class PartInspector {
       this.check = new FileCheck(allocator, progress);
     }
 
-    private void fault(Fault fault) {
+    private void fault(Fault found) {
+      // A report may have hundreds of faults, which would all repeat the remedy.
+      Fault fault =
+          new Fault(
+              found.file(),
+              found.offset(),
+              found.code(),
+              LoadedPart.withoutRemedy(found.message()));
       faulty.add(fault.file());
       if (faults.size() < MAX_FAULTS && said.add(fault.text())) {
         faults.add(fault);
@@ -239,10 +246,18 @@ public final class PartInspector {
         }
         fault = Fault.of(file, e.code(), withoutPart(e.getMessage()));
       } catch (IOException e) {
-        fault = Fault.of(file, ErrorCode.CANNOT_READ_ALL_DATA, "cannot be read: " + words(e));
+        fault =
+            Fault.of(
+                file,
+                ErrorCode.CANNOT_READ_ALL_DATA,
+                (file.isEmpty() ? "the part" : "the file") + " cannot be read: " + words(e));
       } catch (IllegalArgumentException | IndexOutOfBoundsException | ArithmeticException e) {
         // A check further down that was not worded for damage; the part is what is wrong.
-        fault = Fault.of(file, ErrorCode.CORRUPTED_DATA, "contradicts itself: " + e.getMessage());
+        fault =
+            Fault.of(
+                file,
+                ErrorCode.CORRUPTED_DATA,
+                "the stored data contradicts itself: " + e.getMessage());
       }
       if (!excused) {
         fault(fault);
@@ -353,7 +368,9 @@ public final class PartInspector {
                   + " projections that were dropped");
         } else if (projection ? !within.contains(file) : !present.containsKey(file)) {
           fault(
-              prefix + file, ErrorCode.FILE_DOESNT_EXIST, "listed in checksums.txt and not there");
+              prefix + file,
+              ErrorCode.FILE_DOESNT_EXIST,
+              "the file is listed in checksums.txt, but is missing from the part");
         }
       }
       for (Map.Entry<String, Long> file : present.entrySet()) {
@@ -370,7 +387,7 @@ public final class PartInspector {
           fault(
               label,
               ErrorCode.BAD_SIZE_OF_FILE_IN_DATA_PART,
-              "%d bytes, expected %d by checksums.txt",
+              "the file has %s bytes, expected %s by checksums.txt",
               file.getValue(),
               entry.get().sizeBytes());
         }
@@ -378,7 +395,7 @@ public final class PartInspector {
           fault(
               label,
               ErrorCode.UNEXPECTED_FILE_IN_DATA_PART,
-              "not listed in checksums.txt, and not one of the files that it may omit");
+              "the file does not belong to the part, because it is not listed in checksums.txt");
         }
       }
       for (String directory : within) {
@@ -408,7 +425,7 @@ public final class PartInspector {
         fault(
             label,
             ErrorCode.UNEXPECTED_FILE_IN_DATA_PART,
-            "a directory that checksums.txt does not list");
+            "the directory does not belong to the part, because it is not listed in checksums.txt");
         return;
       }
       attempt(
@@ -419,7 +436,11 @@ public final class PartInspector {
             Set<String> deeper = new TreeSet<>();
             list(inner, present, deeper);
             if (!present.containsKey(ChecksumsFile.NAME)) {
-              fault(label, ErrorCode.NO_FILE_IN_DATA_PART, "no %s", ChecksumsFile.NAME);
+              fault(
+                  label,
+                  ErrorCode.NO_FILE_IN_DATA_PART,
+                  "the projection's directory has no %s",
+                  ChecksumsFile.NAME);
               return;
             }
             ChecksumsFile sums = readChecksums(inner);
@@ -428,7 +449,7 @@ public final class PartInspector {
               fault(
                   label,
                   ErrorCode.CHECKSUM_DOESNT_MATCH,
-                  "its files have %d bytes and hash %s, expected %d and %s by checksums.txt",
+                  "the projection's files have %s bytes and hash %s, expected %s and %s by checksums.txt",
                   sums.totalSizeBytes(),
                   sums.hashOfAllFiles().numberHex(),
                   entry.sizeBytes(),
@@ -533,7 +554,7 @@ public final class PartInspector {
             fault(
                 ColumnsSubstreamsFile.NAME,
                 ErrorCode.LOGICAL_ERROR,
-                "column %s has the streams %s, which are not those of the type %s that %s gives it",
+                "the file gives column %s the streams %s, which are not those of the type %s that %s gives it",
                 column.getKey(),
                 substreams.getOrDefault(column.getKey(), List.of()),
                 column.getValue().text(),
@@ -565,7 +586,7 @@ public final class PartInspector {
           fault(
               file,
               ErrorCode.UNEXPECTED_FILE_IN_DATA_PART,
-              "belongs to no column of %s and is not a known file of a part",
+              "the file belongs to no column of %s and is not a known file of a part",
               ColumnsFile.NAME);
         }
         if (FileNames.isOfIndex(file, files.keySet()) && MarkFormat.ofFileName(file).isPresent()) {
@@ -601,7 +622,7 @@ public final class PartInspector {
             fault(
                 stream.name() + ".bin",
                 ErrorCode.NO_FILE_IN_DATA_PART,
-                "not there, though column %s has other files",
+                "the file is missing from the part, though column %s needs it and its other files are there",
                 column);
           } else {
             notes.add("column " + column + " has no data and reads as its default");
@@ -638,7 +659,7 @@ public final class PartInspector {
         fault(
             file,
             ErrorCode.CORRUPTED_DATA,
-            "the final mark points to %d, %d in the frame, which is not the end of %s.bin",
+            "the final mark points to the frame at %s, byte %s, which is not the end of %s.bin",
             marks.frameOffset(last, 0),
             marks.offsetInFrame(last, 0),
             stem);
@@ -837,7 +858,7 @@ public final class PartInspector {
           fault(
               SerializationFile.NAME,
               ErrorCode.CORRUPTED_DATA,
-              "column %s: %d defaults in %d rows",
+              "the file claims that column %s has %s default values, but only %s rows",
               column.name(),
               info.defaultCount(),
               info.rowCount());
@@ -846,7 +867,7 @@ public final class PartInspector {
           fault(
               SerializationFile.NAME,
               ErrorCode.CORRUPTED_DATA,
-              "column %s is not in %s",
+              "the file describes column %s, which is not in %s",
               column.name(),
               ColumnsFile.NAME);
         }

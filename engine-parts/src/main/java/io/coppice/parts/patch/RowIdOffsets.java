@@ -70,8 +70,7 @@ final class RowIdOffsets {
     if (!areStoredIn(part)) {
       throw EngineException.of(
           ErrorCode.CORRUPTED_DATA,
-          "part %s has no columns _block_number and _block_offset, which lightweight"
-              + " updates need to find its rows",
+          "part %s has no columns _block_number and _block_offset, so a pending lightweight update cannot find its rows; run CHECK TABLE, and if the part is intact, report this as a bug",
           part.name());
     }
     DerivedCache.Key key = new DerivedCache.Key(part.cached(), RowIdOffsets.class);

@@ -59,14 +59,17 @@ final class ProjectionCompiler {
     if (name.isEmpty() || name.matches("(?s).*[/\\\\\\x00].*") || name.length() > 200) {
       throw EngineException.of(
           ErrorCode.ILLEGAL_PROJECTION,
-          "its name is not valid as the name of a directory; choose another");
+          "the projection's name is not valid as the name of a directory; choose one of 1 to 200 characters without slashes");
     }
     ProjectionQuery query = ProjectionQuery.of(declared, parent).with(this::withoutAliases);
     boolean aggregating = !query.groupBy().isEmpty() || !query.calls().isEmpty();
     List<Expression> key = aggregating ? aggregating(query) : sorted(query);
     for (String input : inputs) {
       if (parent.column(input).filter(column -> !column.stored()).isPresent()) {
-        throw EngineException.of(ErrorCode.UNKNOWN_IDENTIFIER, "column %s is not stored", input);
+        throw EngineException.of(
+            ErrorCode.UNKNOWN_IDENTIFIER,
+            "the projection uses column %s, which is not stored; use stored columns only",
+            input);
       }
     }
     for (ColumnDefinition column : columns) {
@@ -104,7 +107,7 @@ final class ProjectionCompiler {
     if (key.isEmpty()) {
       throw EngineException.of(
           query.orderBy().isPresent() ? ErrorCode.ILLEGAL_COLUMN : ErrorCode.BAD_ARGUMENTS,
-          "it neither aggregates nor has a column in ORDER BY");
+          "the projection neither aggregates nor has a column in ORDER BY; add GROUP BY, or ORDER BY with a column");
     }
     if (Set.copyOf(key).size() < key.size()) {
       throw EngineException.of(ErrorCode.BAD_ARGUMENTS, "ORDER BY has an element twice");
@@ -128,7 +131,9 @@ final class ProjectionCompiler {
     if (named.contains(Projection.OFFSET)) {
       if (dependencies.named(key).contains(Projection.OFFSET)) {
         throw EngineException.of(
-            ErrorCode.NOT_IMPLEMENTED, "ORDER BY %s is not supported", Projection.OFFSET);
+            ErrorCode.NOT_IMPLEMENTED,
+            "ORDER BY %s is not supported in a projection; sort by columns of the table",
+            Projection.OFFSET);
       }
       add(PARENT_OFFSET, Identifier.of(Projection.OFFSET));
     }
@@ -139,7 +144,7 @@ final class ProjectionCompiler {
     if (query.orderBy().isPresent()) {
       throw EngineException.of(
           ErrorCode.ILLEGAL_PROJECTION,
-          "it aggregates, so it is already sorted by its GROUP BY keys; remove ORDER BY");
+          "the projection aggregates, so it is already sorted by its GROUP BY keys; remove ORDER BY");
     }
     List<Expression> key = new ArrayList<>();
     for (Expression element : query.groupBy().stream().distinct().toList()) {
@@ -160,7 +165,9 @@ final class ProjectionCompiler {
     query.calls().forEach(this::addState);
     if (inputs.contains(Projection.OFFSET) && parent.column(Projection.OFFSET).isEmpty()) {
       throw EngineException.of(
-          ErrorCode.ILLEGAL_PROJECTION, "it aggregates, so it cannot use %s", Projection.OFFSET);
+          ErrorCode.ILLEGAL_PROJECTION,
+          "the projection aggregates, so it cannot use %s; remove that column",
+          Projection.OFFSET);
     }
     return key;
   }
@@ -184,12 +191,14 @@ final class ProjectionCompiler {
     TypedExpression compiled = compiler.compile(element);
     if (compiled.columns().isEmpty()) {
       throw EngineException.of(
-          ErrorCode.ILLEGAL_COLUMN, "its key has the constant %s; remove it", element.text());
+          ErrorCode.ILLEGAL_COLUMN,
+          "the projection's key has the constant %s; remove it from GROUP BY or ORDER BY",
+          element.text());
     }
     if (!compiled.type().comparable() || compiled.type().contains(DataType::isSemiStructured)) {
       throw EngineException.of(
           ErrorCode.DATA_TYPE_CANNOT_BE_USED_IN_KEY,
-          "its key has %s of type %s, which has no order",
+          "the projection's key has %s of type %s, which has no order; convert it, or remove it from GROUP BY or ORDER BY",
           element.text(),
           compiled.type().text());
     }
@@ -225,10 +234,10 @@ final class ProjectionCompiler {
     if (AggregateFunctions.lossy(type)) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "%s: its states would %s",
+          "a projection cannot store %s, because its states would %s",
           call.text(),
           AggregateFunctions.mergesLossily(type)
-              ? "miss resets where their times overlap"
+              ? "miss resets where their times overlap; compute it in the query instead"
               : "drop fractions; convert the weight by toFloat64");
     }
     String name = ProjectionNames.of(written);
@@ -256,7 +265,8 @@ final class ProjectionCompiler {
     TableSettings given = own.isEmpty() ? table : TableSettings.of(own, table.profile());
     if (!own.isEmpty() && !(table.adaptive() && given.adaptive())) {
       throw EngineException.of(
-          ErrorCode.SUPPORT_IS_DISABLED, "its own granularity needs index_granularity_bytes > 0");
+          ErrorCode.SUPPORT_IS_DISABLED,
+          "a projection with its own granularity needs index_granularity_bytes > 0, both for the table and for itself; set that, or remove the projection's settings");
     }
     return table.forProjection(
         (own.containsKey(PartKeys.INDEX_GRANULARITY.name()) ? given : table).indexGranularity(),

@@ -80,7 +80,8 @@ record ProjectionQuery(
 
   private static Select select(String text) {
     if (!(Parser.statement(text) instanceof Query query && query.body() instanceof Select select)) {
-      throw EngineException.of(ErrorCode.SYNTAX_ERROR, "expected one SELECT");
+      throw EngineException.of(
+          ErrorCode.SYNTAX_ERROR, "the query of a projection must be one SELECT, without UNION");
     }
     Optional<Expression> none = Optional.empty();
     Select allowed =

@@ -60,7 +60,7 @@ public abstract class ColumnValues {
     if (!ArrowMapping.readable(type)) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "values of type %s cannot be read or written as Java objects",
+          "values of type %s cannot be read or written as Java objects, because that type is not supported; leave the column out",
           type.text());
     }
     ColumnValues values = ofBare(type.bare(), zone);

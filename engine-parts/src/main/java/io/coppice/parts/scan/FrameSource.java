@@ -120,7 +120,7 @@ final class FrameSource extends Source {
     if (offset < 0 || offset > fileBytes || inFrame < 0) {
       throw EngineException.of(
           ErrorCode.CORRUPTED_DATA,
-          "%s: a mark points to %d+%d, the file has %d bytes; the part is damaged",
+          "%s: a mark points to the frame at %s, byte %s, but the file has %s bytes; the part is damaged, so restore it from a replica or a backup",
           name,
           offset,
           inFrame,
@@ -191,7 +191,7 @@ final class FrameSource extends Source {
         if (skipInNext > size) {
           throw EngineException.of(
               ErrorCode.CORRUPTED_DATA,
-              "%s: a mark points to byte %d of the frame at %d, which has %d; the part is damaged",
+              "%s: a mark points to byte %s of the frame at %s, which has only %s bytes; the part is damaged, so restore it from a replica or a backup",
               name,
               skipInNext,
               frameOffset,
@@ -207,7 +207,7 @@ final class FrameSource extends Source {
     if (skipInNext > 0) {
       throw EngineException.of(
           ErrorCode.CORRUPTED_DATA,
-          "%s: a mark points to byte %d past the end of the file at %d; the part is damaged",
+          "%s: a mark points to byte %s past the end of the file at %s; the part is damaged, so restore it from a replica or a backup",
           name,
           skipInNext,
           fileBytes);
@@ -321,7 +321,7 @@ final class FrameSource extends Source {
       if (n <= 0) {
         throw EngineException.of(
             ErrorCode.CANNOT_READ_ALL_DATA,
-            "%s ends at %d, expected %d; the part is damaged",
+            "%s ends at byte %s, but should have %s bytes; the part is damaged, so restore it from a replica or a backup",
             name,
             at,
             fileBytes);
@@ -366,7 +366,7 @@ final class FrameSource extends Source {
     if (rawBytes < bytes) {
       throw EngineException.of(
           ErrorCode.CANNOT_READ_ALL_DATA,
-          "%s: read %d bytes at %d, expected %d; the part is damaged",
+          "%s: only %s bytes could be read at offset %s, expected %s; the part is damaged, so restore it from a replica or a backup",
           name,
           rawBytes,
           nextFrame,

@@ -75,6 +75,9 @@ public final class LoadedPart {
       ". Run CHECK TABLE. If the part is damaged, a replicated table then fetches it again;"
           + " for any other table, restore the part's rows from a backup";
 
+  /** How the readers of files end their messages about damage. They know nothing of tables. */
+  private static final Pattern REMEDY = Pattern.compile(", so (restore|get) [^,;]* or a backup$");
+
   /** The errors of kind CORRUPTION that a limit or a missing feature can cause in a sound part. */
   private static final Set<ErrorCode> MAY_BE_SOUND =
       Set.of(
@@ -342,7 +345,10 @@ public final class LoadedPart {
   private Content read(String file, int limitBytes, SharedContents shared, Listed listed)
       throws IOException {
     if (!files.containsKey(file)) {
-      throw EngineException.of(ErrorCode.NO_FILE_IN_DATA_PART, "the file %s is missing", file);
+      throw EngineException.of(
+          ErrorCode.NO_FILE_IN_DATA_PART,
+          "the file %s is missing; the part is damaged, so restore it from a replica or a backup",
+          file);
     }
     Content content = shared.of(content(file, limitBytes, listed));
     ChecksumsFile.Entry entry = checksums.map(c -> c.files().get(file)).orElse(null);
@@ -513,7 +519,7 @@ public final class LoadedPart {
     if (size != null && size > limitBytes) {
       throw EngineException.of(
           ErrorCode.TOO_LARGE_SIZE_COMPRESSED,
-          "%s has %d bytes, but such a file may have at most %d",
+          "%s has %s bytes, but such a file may have at most %s; the part is damaged, so restore it from a replica or a backup",
           file,
           size,
           limitBytes);
@@ -542,7 +548,7 @@ public final class LoadedPart {
     if (!found.equals(listed.hash())) {
       throw EngineException.of(
           ErrorCode.CHECKSUM_DOESNT_MATCH,
-          "%s has the hash %s, expected %s by checksums.txt",
+          "%s has the hash %s, expected %s by checksums.txt; the part is damaged, so restore it from a replica or a backup",
           file,
           found,
           listed.hash());
@@ -594,13 +600,13 @@ public final class LoadedPart {
       if (size == null) {
         throw EngineException.of(
             ErrorCode.FILE_DOESNT_EXIST,
-            "%s is listed in checksums.txt, but is missing",
+            "%s is listed in checksums.txt, but is missing; the part is damaged, so restore it from a replica or a backup",
             listed.getKey());
       }
       if (size != listed.getValue().sizeBytes()) {
         throw EngineException.of(
             ErrorCode.BAD_SIZE_OF_FILE_IN_DATA_PART,
-            "%s has %d bytes, expected %d by checksums.txt",
+            "%s has %s bytes, expected %s by checksums.txt; the part is damaged, so restore it from a replica or a backup",
             listed.getKey(),
             size,
             listed.getValue().sizeBytes());
@@ -634,7 +640,7 @@ public final class LoadedPart {
         if (!columns.containsKey(column.name())) {
           throw EngineException.of(
               ErrorCode.CORRUPTED_DATA,
-              "%s names column %s, which is not in %s; the part is damaged",
+              "%s names column %s, which is not in %s; the part is damaged, so restore it from a replica or a backup",
               SerializationFile.NAME,
               column.name(),
               ColumnsFile.NAME);
@@ -677,7 +683,8 @@ public final class LoadedPart {
       }
     }
     throw EngineException.of(
-        ErrorCode.NO_FILE_IN_DATA_PART, "the part has no marks file for any column");
+        ErrorCode.NO_FILE_IN_DATA_PART,
+        "the part has no marks file for any column; the part is damaged, so restore it from a replica or a backup");
   }
 
   private Optional<String> firstStream(String column, DataType type) {
@@ -747,7 +754,7 @@ public final class LoadedPart {
     if (index == null) {
       throw EngineException.of(
           ErrorCode.CORRUPTED_DATA,
-          "%s lacks the stream %s; the part is damaged",
+          "%s lacks the stream %s; the part is damaged, so restore it from a replica or a backup",
           ColumnsSubstreamsFile.NAME,
           stream.name());
     }
@@ -810,7 +817,7 @@ public final class LoadedPart {
     if (substreams.isEmpty()) {
       throw EngineException.of(
           ErrorCode.NO_FILE_IN_DATA_PART,
-          "the part lacks %s, which describes the marks in data.mrk4",
+          "the part lacks %s, which describes the marks in data.mrk4; the part is damaged, so restore it from a replica or a backup",
           ColumnsSubstreamsFile.NAME);
     }
     for (ColumnsSubstreamsFile.Column column :
@@ -845,7 +852,7 @@ public final class LoadedPart {
         if (!files.containsKey(file)) {
           throw EngineException.of(
               ErrorCode.NO_FILE_IN_DATA_PART,
-              "the part lacks %s.bin, which column %s of type %s in %s needs",
+              "the part lacks %s.bin, which column %s of type %s in %s needs; the part is damaged, so restore it from a replica or a backup",
               stream,
               column.getKey(),
               column.getValue().text(),
@@ -893,7 +900,7 @@ public final class LoadedPart {
     if (!names.equals(List.copyOf(columns.keySet()))) {
       throw EngineException.of(
           ErrorCode.LOGICAL_ERROR,
-          "%s has %d columns, which are not the %d of %s; the part is damaged",
+          "%s has %s columns, which are not the %s columns of %s; the part is damaged, so restore it from a replica or a backup",
           ColumnsSubstreamsFile.NAME,
           names.size(),
           columns.size(),
@@ -918,7 +925,7 @@ public final class LoadedPart {
           }
           throw EngineException.of(
               ErrorCode.LOGICAL_ERROR,
-              "%s gives column %s the streams %s, expected %s by its type %s; the part is damaged",
+              "%s gives column %s the streams %s, expected %s by its type %s; the part is damaged, so restore it from a replica or a backup",
               ColumnsSubstreamsFile.NAME,
               column.name(),
               column.streams(),
@@ -953,7 +960,7 @@ public final class LoadedPart {
     }
     throw EngineException.of(
         ErrorCode.NO_FILE_IN_DATA_PART,
-        "the part lacks %s, and has no column of fixed width that would tell its number of rows",
+        "the part lacks %s, and has no column of fixed width that would tell its number of rows; the part is damaged, so restore it from a replica or a backup",
         CountFile.NAME);
   }
 
@@ -987,7 +994,7 @@ public final class LoadedPart {
     if (starts[count] != rowCount) {
       throw EngineException.of(
           ErrorCode.CORRUPTED_DATA,
-          "the granules of %s have %d rows, expected %d by %s; the part is damaged",
+          "the granules of %s have %s rows, expected %s by %s; the part is damaged, so restore it from a replica or a backup",
           file,
           starts[count],
           rowCount,
@@ -1010,7 +1017,10 @@ public final class LoadedPart {
   public MarkFile marks(String stem, Decompressor decompressor) throws IOException {
     String file = stem + markFormat.extension();
     if (!files.containsKey(file)) {
-      throw EngineException.of(ErrorCode.NO_FILE_IN_DATA_PART, "the file %s is missing", file);
+      throw EngineException.of(
+          ErrorCode.NO_FILE_IN_DATA_PART,
+          "the file %s is missing; the part is damaged, so restore it from a replica or a backup",
+          file);
     }
     MarkFile marks = readMarks(file, decompressor, disk::readListed);
     boolean fits = marks.granuleCount() == granuleCount();
@@ -1020,7 +1030,7 @@ public final class LoadedPart {
     if (!fits) {
       throw EngineException.of(
           ErrorCode.CORRUPTED_DATA,
-          "%s does not have the granules that other files of the part have; the part is damaged",
+          "%s does not have the granules that other files of the part have; the part is damaged, so restore it from a replica or a backup",
           file);
     }
     return marks;
@@ -1068,7 +1078,14 @@ public final class LoadedPart {
         suspicion != UNWATCHED
             && why.code().kind() == ErrorCode.Kind.CORRUPTION
             && !MAY_BE_SOUND.contains(why.code());
-    return new EngineException(why.code(), place + why.getMessage() + (advises ? REPAIR : ""), why);
+    String message = advises ? withoutRemedy(why.getMessage()) + REPAIR : why.getMessage();
+    return new EngineException(why.code(), place + message, why);
+  }
+
+  /** A message about damage without its general remedy, for a caller that has a better one. */
+  @Internal
+  public static String withoutRemedy(String message) {
+    return REMEDY.matcher(String.valueOf(message)).replaceFirst("");
   }
 
   /** The version of a replicated table's schema that it was written with; 0 if it does not say. */

@@ -460,8 +460,7 @@ final class PartCursor implements AutoCloseable {
       if (!ArrowMapping.sameBytes(type, wanted)) {
         throw EngineException.of(
             ErrorCode.TYPE_MISMATCH,
-            "part %s: %s has column %s as %s, but the table has it as %s, and a scan does"
-                + " not convert types",
+            "part %s: %s has column %s as %s, but the table has it as %s; read the part with the CREATE TABLE that it was written with",
             part.name(),
             ColumnsFile.NAME,
             column,
@@ -624,7 +623,7 @@ final class PartCursor implements AutoCloseable {
               () ->
                   EngineException.of(
                       ErrorCode.NO_FILE_IN_DATA_PART,
-                      "the part lacks %s.bin, which column %s needs beside its other files",
+                      "the part lacks %s.bin, which column %s needs beside its other files; the part is damaged, so restore it from a replica or a backup",
                       stream.name(),
                       column));
     }

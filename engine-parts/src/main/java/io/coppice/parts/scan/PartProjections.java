@@ -67,7 +67,8 @@ final class PartProjections {
           .map(ChecksumsFile::hashOfAllFiles)
           .equals(Optional.of(listed.get(name).hash()))) {
         throw new EngineException(
-            ErrorCode.CHECKSUM_DOESNT_MATCH, "its files are not those that the part lists");
+            ErrorCode.CHECKSUM_DOESNT_MATCH,
+            "the projection's files do not match the checksum that its part has for them");
       }
       return opened.computeIfAbsent(name, key -> Optional.of(loaded));
     } catch (EngineException | IOException e) {

@@ -170,7 +170,7 @@ final class PrimaryKeys implements AutoCloseable {
     if (row < granules || !in.atEnd()) {
       throw EngineException.of(
           ErrorCode.CORRUPTED_DATA,
-          "%s has %s keys, expected %d as there are granules; the part is damaged",
+          "%s has %s keys, expected %s, one for each granule; the part is damaged, so restore it from a replica or a backup",
           file,
           row < granules ? Integer.toString(row) : "more than " + row,
           granules);

@@ -90,7 +90,7 @@ public record SkipIndexFile(byte[] bytes, String name) {
     if (in.remaining() > 0) {
       throw EngineException.of(
           ErrorCode.CORRUPTED_DATA,
-          "%s: %d bytes after the %d blocks that %d granules have; the part is damaged",
+          "%s has %s bytes too many after the %s index blocks of the part's %s granules; the part is damaged, so restore it from a replica or a backup",
           found.get().name(),
           in.remaining(),
           blocks,

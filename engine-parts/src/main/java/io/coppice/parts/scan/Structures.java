@@ -90,8 +90,7 @@ record Structures(Optional<TableDefinition> table) {
     if (!alias && !stored.equals(wanted) && !fits) {
       throw EngineException.of(
           ErrorCode.TYPE_MISMATCH,
-          "part %s: %s has column %s as %s, but table %s has it as %s, and a scan does not"
-              + " convert types. Give the CREATE TABLE that the part was written with",
+          "part %s: %s has column %s as %s, but table %s has it as %s; read the part with the CREATE TABLE that it was written with",
           part.name(),
           ColumnsFile.NAME,
           column,

@@ -223,7 +223,7 @@ public final class TextIndexFiles implements TextIndexReader.Files, Closeable {
   private EngineException outside(String pointing, String file, long offset) {
     return EngineException.of(
         ErrorCode.CORRUPTED_DATA,
-        "%s points to a block at %d of %s, which has %d bytes; the part is damaged",
+        "%s points to a block at offset %s of %s, which has only %s bytes; the part is damaged, so restore it from a replica or a backup",
         pointing,
         offset,
         file,
@@ -242,7 +242,7 @@ public final class TextIndexFiles implements TextIndexReader.Files, Closeable {
       if (file.read(at, bytes) <= 0) {
         throw EngineException.of(
             ErrorCode.CANNOT_READ_ALL_DATA,
-            "%s ends at %d, expected %d; the part is damaged",
+            "%s ends at byte %s, but should have %s bytes; the part is damaged, so restore it from a replica or a backup",
             name,
             at,
             part.files().get(name));

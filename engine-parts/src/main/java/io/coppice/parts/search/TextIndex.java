@@ -52,7 +52,7 @@ public final class TextIndex {
     if (elements.size() != 1) {
       throw EngineException.of(
           ErrorCode.INCORRECT_NUMBER_OF_COLUMNS,
-          "it has %d expressions, expected one",
+          "a text index takes one expression, but this one has %s; create an index for each",
           elements.size());
     }
     this.subject = Forms.plain(elements.get(0));

@@ -100,6 +100,6 @@ final class TextIndexArguments {
   }
 
   private static EngineException bad(String what) {
-    return EngineException.of(ErrorCode.BAD_ARGUMENTS, "it has %s", what);
+    return EngineException.of(ErrorCode.BAD_ARGUMENTS, "the index's definition has %s", what);
   }
 }

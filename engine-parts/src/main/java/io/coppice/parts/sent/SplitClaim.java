@@ -128,7 +128,9 @@ public record SplitClaim(
     Matcher fields = TEXT.matcher(text);
     if (!fields.matches()) {
       throw EngineException.of(
-          ErrorCode.BAD_ARGUMENTS, "the claim of a block is malformed: %s", text);
+          ErrorCode.BAD_ARGUMENTS,
+          "the internal setting coppice_block_claims has the malformed item '%s'; only a Distributed table should send that setting, so leave it out",
+          text);
     }
     return new SplitClaim(
         Kind.valueOf(fields.group(1)),

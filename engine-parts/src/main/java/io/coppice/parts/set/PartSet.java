@@ -1260,7 +1260,10 @@ public final class PartSet {
   private void checkFree(PartName name, Collection<Part> rivals, Predicate<Part> among) {
     if (parts.containsKey(name) && among.test(parts.get(name))) {
       throw EngineException.of(
-          ErrorCode.DUPLICATE_DATA_PART, "part %s already exists: %s", name, parts.get(name));
+          ErrorCode.DUPLICATE_DATA_PART,
+          "part %s already exists in the table (%s), so it cannot be added again; see system.parts",
+          name,
+          parts.get(name));
     }
     List<Part> near = new ArrayList<>(rivals);
     for (int i = place(active, name);
@@ -1275,14 +1278,14 @@ public final class PartSet {
       if (other.name().covers(name)) {
         throw EngineException.of(
             ErrorCode.DUPLICATE_DATA_PART,
-            "part %s is covered by %s, which already has its rows",
+            "part %s is covered by %s, which already has its rows, so it need not be added",
             name,
             other.name());
       }
       if (!name.covers(other.name())) {
         throw EngineException.of(
             ErrorCode.LOGICAL_ERROR,
-            "part %s has blocks in common with %s and does not cover it, so the two cannot both be active",
+            "part %s cannot be added: its block numbers overlap those of the active part %s, and neither covers the other; check which of the two belongs to this table",
             name,
             other.name());
       }

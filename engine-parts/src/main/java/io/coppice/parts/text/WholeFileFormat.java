@@ -42,7 +42,7 @@ public interface WholeFileFormat {
     bytes.close();
     throw EngineException.of(
         ErrorCode.NOT_IMPLEMENTED,
-        "the reader %s cannot read single row groups of %s",
+        "the reader %s cannot read single row groups of %s; use the reader of the module engine-parquet",
         getClass().getName(),
         name);
   }

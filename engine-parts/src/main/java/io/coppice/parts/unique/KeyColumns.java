@@ -67,8 +67,7 @@ final class KeyColumns {
       if (rows != 0 && rows != part.granuleCount() && rows != part.granuleCount() + 1) {
         throw EngineException.of(
             ErrorCode.CORRUPTED_DATA,
-            "part %s: the primary index has %d keys, expected %d as there are granules; the"
-                + " part is damaged",
+            "part %s: the primary index has %s keys, expected %s, one for each granule; the part is damaged, so restore it from a replica or a backup",
             part.name(),
             rows,
             part.granuleCount());

@@ -99,7 +99,8 @@ final class DynamicParser extends ChoosingParser {
   private LiteralShape container(TextCursor in, boolean json, int depth) {
     if (depth > MAX_DEPTH) {
       throw in.error(
-          ErrorCode.INCORRECT_DATA, "expected a Dynamic of at most " + MAX_DEPTH + " levels");
+          ErrorCode.INCORRECT_DATA,
+          "expected a Dynamic value that is nested at most " + MAX_DEPTH + " levels deep");
     }
     int open = in.bytes[in.position++];
     LiteralShape shape = LiteralShape.ofContainer(open, json);

@@ -77,7 +77,9 @@ public final class InferredType {
     cursor.skipSpace();
     if (depth >= RecordInput.MAX_DEPTH) {
       throw EngineException.of(
-          ErrorCode.INCORRECT_DATA, "it is nested deeper than %d levels", depth);
+          ErrorCode.INCORRECT_DATA,
+          "the JSON value is nested deeper than %s levels; flatten it, or read it as a String",
+          depth);
     }
     if (cursor.peek() == '"') {
       String text = string(cursor);

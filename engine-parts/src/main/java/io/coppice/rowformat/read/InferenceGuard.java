@@ -108,7 +108,7 @@ final class InferenceGuard {
         && changes(new String(bytes, from, size, StandardCharsets.ISO_8859_1))) {
       throw EngineException.of(
           ErrorCode.INCORRECT_DATA,
-          "the inferred type would change the value '%s'",
+          "the type that was inferred for the column cannot hold the value '%s' exactly",
           TextCursor.shown(bytes, from, to));
     }
   }
@@ -183,7 +183,7 @@ final class InferenceGuard {
   static EngineException newName(String key) {
     return EngineException.of(
         ErrorCode.INCORRECT_DATA,
-        "the name '%s' is new (the type JSON takes any names, as with FORMAT JSONAsObject)",
+        "the JSON has the name '%s', which is not among the inferred columns (FORMAT JSONAsObject takes any names)",
         key);
   }
 

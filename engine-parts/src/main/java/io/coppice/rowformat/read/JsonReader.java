@@ -388,7 +388,9 @@ public final class JsonReader extends RowReader {
     }
     given.set(index);
     if (seen[index]) {
-      throw new EngineException(ErrorCode.INCORRECT_DATA, "the name appears twice");
+      throw new EngineException(
+          ErrorCode.INCORRECT_DATA,
+          "the name appears twice in one JSON object; remove one of the two");
     }
     if (unread.get(index)) {
       cursor.skipJson();

@@ -1018,7 +1018,7 @@ public final class SeparatedReader implements BatchReader {
               () ->
                   EngineException.of(
                       ErrorCode.INCORRECT_DATA,
-                      "%s is not a number with a decimal comma, which the other numbers have",
+                      "%s is not a number with a decimal comma, though the input's other numbers have one; write all numbers in the same way",
                       written));
     } else if (!LocalNumbers.isAmbiguous(written)) {
       return LocalNumbers.POINT.plain(written).orElseThrow();

@@ -134,7 +134,7 @@ class FolderPropertyTest extends FileStatements {
     } catch (EngineException refused) {
       assertThat(refused)
           .hasMessageFindingMatch(
-              "expected a date|s Nullable\\(Int64\\): (expected a whole number|the inferred type would change the value '007')")
+              "expected a date|s Nullable\\(Int64\\): (expected a whole number|the type that was inferred for the column cannot hold the value '007' exactly)")
           .hasMessageContaining("schema_inference_mode = 'union'");
       assertThat(listing()).noneMatch(name -> name.startsWith("out" + seed + "/"));
       run(insert + " SETTINGS schema_inference_mode = 'union'");

@@ -325,7 +325,9 @@ class JsonInputTest {
                     i -> "{\"o\":{\"k%s\":\"%s\"}}".formatted(i / 11_000, "x".repeat(100)))
                 .getBytes(UTF_8),
             "");
-    refused("SELECT max(o) FROM " + rows, "the name 'k1' is new (the type JSON takes any names");
+    refused(
+        "SELECT max(o) FROM " + rows,
+        "the JSON has the name 'k1', which is not among the inferred columns (FORMAT JSONAsObject takes any names");
     assertThat(
             raw(
                 "SELECT count(o.k1.:String) FROM "

@@ -340,7 +340,10 @@ public final class ConversionFunctions {
     DataType from = call.type(0).withoutNullable();
     if (from.isDateOrDate32()) {
       throw EngineException.of(
-          ErrorCode.NOT_IMPLEMENTED, "%s of %s is not supported yet", call.name(), from.text());
+          ErrorCode.NOT_IMPLEMENTED,
+          "%s of %s is not supported yet, because a date has no time of day; convert it with toDateTime first",
+          call.name(),
+          from.text());
     }
     return converting(call, target);
   }

@@ -194,7 +194,10 @@ public final class ContextFunctions {
           ? Files.readString(kernel).strip()
           : InetAddress.getLocalHost().getHostName();
     } catch (IOException e) {
-      throw new EngineException(ErrorCode.NETWORK_ERROR, "the host's name is not known: " + e, e);
+      throw new EngineException(
+          ErrorCode.NETWORK_ERROR,
+          "the host's name is not known: " + e + "; add the name to the hosts file or to DNS",
+          e);
     }
   }
 

@@ -17,7 +17,7 @@ public final class PlannerFunctions {
       call -> {
         throw EngineException.of(
             ErrorCode.NOT_IMPLEMENTED,
-            "function %s is not supported here; only a query can use it",
+            "function %s is not supported here; use it in a SELECT, not in a stored expression such as a DEFAULT or a key",
             call.name());
       };
 

@@ -253,7 +253,7 @@ public final class BitFunctions {
         || Arrays.stream(ratios).anyMatch(ratio -> ratio < 1 || ratio > 8)) {
       throw EngineException.of(
           ErrorCode.ARGUMENT_OUT_OF_BOUND,
-          "function %s takes 1 to 8 dimensions, and each number in a first tuple must be from 1 to 8",
+          "function %s takes 1 to 8 dimensions; if its first argument is a tuple, each number in the tuple must be from 1 to 8",
           call.name());
     }
     return Arrays.stream(ratios).mapToInt(ratio -> (int) ratio).toArray();

@@ -245,7 +245,9 @@ public final class TokenFunctions {
     Tokenizer tokenizer = tokenizer(call, 2);
     if (!tokenizer.findsPhrases()) {
       throw EngineException.of(
-          ErrorCode.BAD_ARGUMENTS, "hasPhrase does not take the tokenizer %s", tokenizer.text());
+          ErrorCode.BAD_ARGUMENTS,
+          "hasPhrase does not take the tokenizer %s; use one such as splitByNonAlpha",
+          tokenizer.text());
     }
     List<byte[]> phrase = tokenizer.tokens(call.constantBytes(1));
     TokenNumbers numbers = new TokenNumbers(Tokenizer.distinct(phrase));

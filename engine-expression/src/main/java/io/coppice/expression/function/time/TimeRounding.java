@@ -356,7 +356,7 @@ final class TimeRounding {
     if (seconds == 0 || !call.type(0).isDateTime() || !call.type(2).isDateTime()) {
       throw new EngineException(
           ErrorCode.NOT_IMPLEMENTED,
-          "toStartOfInterval: an origin needs two DateTime values, and seconds, minutes or hours");
+          "toStartOfInterval with an origin is supported only if both the value and the origin are DateTime, and the interval is in seconds, minutes or hours");
     }
     // No two DateTime values are further apart.
     long step = Math.min(count, 1L << Integer.SIZE) * seconds;

@@ -86,7 +86,7 @@ public final class LogarithmicBins implements Sketch {
     } else if (Math.abs(gamma - other.gamma) > 1e-12 * gamma) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "states of quantileDD with different accuracies cannot be merged");
+          "states of quantileDD with different accuracies cannot be merged; compute all states with the same accuracy");
     }
     positive.addAll(other.positive, true);
     negative.addAll(other.negative, true);
@@ -195,7 +195,7 @@ public final class LogarithmicBins implements Sketch {
     if (!sound) {
       throw new EngineException(
           ErrorCode.INCORRECT_DATA,
-          "a state of quantileDD is damaged, or the value is not such a state");
+          "a state of quantileDD is damaged, or the value is not such a state; compute the state again from the original rows");
     }
   }
 

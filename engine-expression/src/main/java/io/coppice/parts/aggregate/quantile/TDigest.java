@@ -254,7 +254,7 @@ public final class TDigest implements Sketch {
       if (Float.isNaN(mean) || !(weight > 0)) {
         throw EngineException.of(
             ErrorCode.INCORRECT_DATA,
-            "a state of a t-digest is damaged: it has a centroid with the weight %s and the mean %s",
+            "a state of a t-digest is damaged: it has a centroid with the weight %s and the mean %s; compute the state again from the original rows",
             weight,
             mean);
       }

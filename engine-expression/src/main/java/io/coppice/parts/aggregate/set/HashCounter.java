@@ -243,7 +243,7 @@ public final class HashCounter {
     } else {
       throw EngineException.of(
           ErrorCode.INCORRECT_DATA,
-          "a state of uniqCombined or uniqHLL12 is damaged: it has the unknown kind %d",
+          "a state of uniqCombined or uniqHLL12 is damaged: it has the unknown kind %s; compute the state again from the original rows",
           kind);
     }
     return read;

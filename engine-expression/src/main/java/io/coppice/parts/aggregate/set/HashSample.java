@@ -240,7 +240,7 @@ public final class HashSample {
     if (zeroBits > 31) {
       throw EngineException.of(
           ErrorCode.INCORRECT_DATA,
-          "a state of uniq is damaged: it keeps hashes with %d zero bits, expected less than 32",
+          "a state of uniq is damaged: it keeps hashes with %s zero bits, expected less than 32; compute the state again from the original rows",
           zeroBits);
     }
     return zeroBits;

@@ -114,7 +114,7 @@ final class HyperLogLog {
     if ((faults & ByteScans.HIGH_BITS) != 0) {
       throw EngineException.of(
           ErrorCode.INCORRECT_DATA,
-          "a state of HyperLogLog is damaged: it has a rank above %d",
+          "a state of HyperLogLog is damaged: it has a rank above %s; compute the state again from the original rows",
           read.highest());
     }
     from.skip(4L * (read.highest() + 1) + (precision < 16 ? 2 : 4)); // they are counted again

@@ -217,7 +217,7 @@ final class RoaringSet {
     if (count < 0 || count > from.remaining()) {
       throw EngineException.of(
           ErrorCode.INCORRECT_DATA,
-          "a Roaring bitmap is damaged: it has a wrong count of sets, %d",
+          "a Roaring bitmap is damaged: it claims an impossible count of %s sets; compute the bitmap again from the original rows",
           count);
     }
     for (long i = 0; i < count; i++) {

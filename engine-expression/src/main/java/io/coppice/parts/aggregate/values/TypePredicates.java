@@ -56,7 +56,9 @@ public final class TypePredicates {
                 });
     if (unknown) {
       throw EngineException.of(
-          ErrorCode.NOT_IMPLEMENTED, "an aggregate function cannot keep values of %s", type.text());
+          ErrorCode.NOT_IMPLEMENTED,
+          "an aggregate function cannot keep values of %s, because that type is not supported; aggregate a column of another type",
+          type.text());
     }
   }
 

@@ -256,7 +256,7 @@ public final class ValueLongs {
     if (oneWord && value.length != width) {
       throw EngineException.of(
           ErrorCode.INCORRECT_DATA,
-          "%s: a value has %d bytes, expected %d",
+          "a state of %s is damaged: a value in it has %s bytes, expected %s; compute the state again from the original rows",
           from.name(),
           value.length,
           width);
