@@ -238,7 +238,9 @@ public final class Engine implements AutoCloseable {
       return resources.space().usage();
     } catch (IOException e) {
       throw new EngineException(
-          ErrorCode.CANNOT_STATVFS, "can't find the free space: " + IoFailures.describe(e), e);
+          ErrorCode.CANNOT_STATVFS,
+          "can't measure the free disk space: " + IoFailures.describe(e),
+          e);
     }
   }
 

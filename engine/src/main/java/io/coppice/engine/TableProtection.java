@@ -206,10 +206,11 @@ public final class TableProtection {
     } catch (IOException e) {
       throw new EngineException(
           ErrorCode.NOT_ENOUGH_SPACE,
-          "can't find the free space for "
+          "the insert is refused, because the free disk space could not be measured for the setting "
               + LimitKeys.MIN_FREE_DISK_BYTES_TO_PERFORM_INSERT
               + ": "
-              + IoFailures.describe(e),
+              + IoFailures.describe(e)
+              + "; check the disk, and retry",
           e);
     }
   }

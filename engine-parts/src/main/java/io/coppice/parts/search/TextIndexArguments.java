@@ -100,6 +100,9 @@ final class TextIndexArguments {
   }
 
   private static EngineException bad(String what) {
-    return EngineException.of(ErrorCode.BAD_ARGUMENTS, "the index's definition has %s", what);
+    return EngineException.of(
+        ErrorCode.BAD_ARGUMENTS,
+        "the definition of a text index is invalid, because it has %s",
+        what);
   }
 }

@@ -198,8 +198,8 @@ public final class ProducerZnodes {
           .replica()
           .error(
               ErrorCode.UNKNOWN_STATUS_OF_INSERT,
-              "the insert may not be stored: meanwhile the table has lost track of which rows"
-                  + " of this coppice_producer it has, as after a lost part or a restore; see"
+              "it is not known whether the insert is stored, because a lost part or a restore has"
+                  + " made the position of its coppice_producer unknown. Do not retry yet, but see"
                   + " docs/operations/troubleshooting.md#a-producers-position-is-unknown");
     }
     return seen.map(Seen::parts).orElse(List.of());

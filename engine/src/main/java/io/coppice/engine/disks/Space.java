@@ -122,7 +122,7 @@ final class Space {
   private static void warn(StorageDisk disk, IOException failure) {
     LOG.log(
         System.Logger.Level.WARNING,
-        "can''t find the free space of disk {0}: {1}",
+        "can''t measure the free space of disk {0}: {1}",
         disk.name(),
         IoFailures.describe(failure));
   }
