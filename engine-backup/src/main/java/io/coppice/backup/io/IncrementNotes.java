@@ -192,9 +192,9 @@ public final class IncrementNotes implements Closeable {
     if (lines.size() != 3 || !lines.get(0).equals(HEADER)) {
       throw EngineException.of(
           ErrorCode.BACKUP_VERSION_NOT_SUPPORTED,
-          "%s, which records an incremental backup of this base, is damaged, or a newer"
-              + " release wrote it: expected '%s'. Use that release, or delete the file; a"
-              + " prune may then remove the base although that backup needs it",
+          "can't read %s, which records that an incremental backup needs this base:"
+              + " expected '%s'. If a newer release wrote the file, use that release. Otherwise it is"
+              + " damaged. Delete it only if you keep no incremental backup of this base, because a prune may then remove the base",
           store.describe(note),
           HEADER);
     }

@@ -39,7 +39,7 @@ final class QuantileFunctions {
       throw BaseFunctions.wide(type) && !sketched
           ? EngineException.of(
               ErrorCode.NOT_IMPLEMENTED,
-              "%s of %s is not supported yet; convert the argument to a number",
+              "%s of %s is not supported yet; convert the argument with toFloat64",
               name,
               type.text())
           : BaseFunctions.illegal(name, type);

@@ -169,8 +169,7 @@ final class PartDirectory {
     if (found != settings.formatVersion()) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "%s says %s, but the table's engine needs %s; check that the CREATE TABLE is the"
-              + " one for this directory",
+          "%s says %s, but the table's engine needs %s. Version 0 belongs to the old syntax MergeTree(date, key, granularity), and version 1 to ORDER BY; define the table in the syntax with which it was created",
           disk.describe(file),
           new String(found.write(), java.nio.charset.StandardCharsets.US_ASCII),
           new String(settings.formatVersion().write(), java.nio.charset.StandardCharsets.US_ASCII));

@@ -163,7 +163,7 @@ public final class CommitRecords {
           ErrorCode.UNKNOWN_STATUS_OF_INSERT,
           "the disk failed during a commit, and again while the commit was being undone."
               + " The rows are not visible, but a restart commits them if it finds %s. Repair"
-              + " the disk, and do not retry until that file is gone",
+              + " the disk and restart. Then check whether the table has the rows before you retry",
           disk.describe(file));
     }
   }
