@@ -215,7 +215,7 @@ class RetentionRuleTest {
   void anIncrementAndTheRemovalOfItsBaseExcludeEachOther() throws IOException {
     make("1", "2");
     beforeRemoval = () -> add("3 on 1");
-    assertThatThrownBy(() -> prune(1, Instant.MAX)).hasMessageContaining("builds on it now");
+    assertThatThrownBy(() -> prune(1, Instant.MAX)).hasMessageContaining("builds on it");
     add("4 on 1");
     requireWhole(List.of("3", "4"));
 

@@ -382,9 +382,25 @@ final class PartActions {
             .allMatch(table -> table != null && table.schema.equals(schema))
         && client.run.isAlone()
         && before.equals(client.read(query))) {
-      client.observed = before;
+      client.observed = afterPendingClears(client, schema, before);
       client.machines.knownFreezes.add(name);
     }
+  }
+
+  /** Reads apply a pending CLEAR, but only its mutation or an ATTACH computes columns again. */
+  private static List<Map<String, Long>> afterPendingClears(
+      Client client, Schema schema, List<Map<String, Long>> shown) {
+    List<Row> rows = shown.stream().map(Row::of).toList();
+    for (String column : schema.fields().keySet()) {
+      String pending =
+          "SELECT 1 FROM system.mutations WHERE table = '%s' AND NOT is_done AND match(command, 'CLEAR COLUMN %s\\\\b')"
+              .formatted(client.get("table"), column);
+      if (rows.stream().anyMatch(row -> !schema.renewed(row, column).equals(row))
+          && !client.read(pending).isEmpty()) {
+        rows = rows.stream().map(row -> schema.renewed(row, column)).toList();
+      }
+    }
+    return rows.stream().<Map<String, Long>>map(Row::cells).toList();
   }
 
   /** A read does not tell whether a default is stored. */

@@ -32,6 +32,9 @@ final class RecentRows {
     /** Reads apply a CLEAR COLUMN before the mutations that come before or after it. */
     boolean cleared;
 
+    /** Rows with a second copy that a pending DELETE may remove. A later patch still changes it. */
+    final Set<Long> partlyDeleted = new HashSet<>();
+
     final Map<Long, Integer> maxCounts = new HashMap<>();
     final Map<Long, Set<Map.Entry<String, Long>>> values = new HashMap<>();
   }
@@ -76,6 +79,12 @@ final class RecentRows {
       // A replica may remove one copy of a row before it has fetched another.
       Past past = tables.get(line.get("table"));
       past.kept.removeIf(serial -> past.maxCounts.get(serial) > 1);
+    }
+    if (line.has("ALTER DELETE|DELETE FROM") && tables.containsKey(line.get("table"))) {
+      Past past = tables.get(line.get("table"));
+      past.kept.stream()
+          .filter(serial -> past.maxCounts.get(serial) > 1)
+          .forEach(past.partlyDeleted::add);
     }
     tables.values().forEach(past -> past.cleared |= line.has("CLEAR COLUMN"));
     incomplete |= line.commitsInSteps();
@@ -171,6 +180,7 @@ final class RecentRows {
       for (Map.Entry<String, Long> cell : row.entrySet()) {
         require(
             !past.kept.contains(serial)
+                || past.partlyDeleted.contains(serial)
                 || !isStable(past.schemas, cell.getKey())
                 || past.values.get(serial).contains(cell)
                 || past.cleared,

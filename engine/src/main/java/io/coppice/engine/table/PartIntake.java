@@ -832,6 +832,13 @@ public final class PartIntake {
     PartChange none = PartChange.none(part.columns());
     PartChange change = none;
     for (Command command : withLastTypes(missed)) {
+      // A part from another table may have a further column, under the name that a rename takes.
+      if (command instanceof Alter.RenameColumn rename
+          && change.columns().keySet().containsAll(List.of(rename.from(), rename.to()))) {
+        Command drop = new Alter.DropElement(Alter.Element.COLUMN, rename.to(), true);
+        change = change.then(drop);
+        commands.add(drop);
+      }
       if (!(command instanceof Alter.MaterializeElement)
           && (!(command instanceof Alter.MaterializeTtl) || !definition.ttl().isEmpty())) {
         change = change.then(command);
