@@ -80,8 +80,7 @@ public final class GroupTrial {
     rowsBefore = rows;
     groupsBefore = groups;
     return ++batch == BATCHES
-        && (keepsGrowing || seldomRepeat(groups, rows))
-        && !areAmong(fittingGroups, groups, rows);
+        && (keepsGrowing || (seldomRepeat(groups, rows) && !areAmong(fittingGroups, groups, rows)));
   }
 
   /** Whether rows have no more groups than if they were drawn at random from so many keys. */
