@@ -44,6 +44,9 @@ final class ModelTable {
   /** The places of the rows that a paused RESTORE may add at any time. */
   final SortedSet<String> arriving = new TreeSet<>();
 
+  /** The columns that an ALTER has computed again while some rows were detached or frozen. */
+  final SortedSet<String> recomputedOutside = new TreeSet<>();
+
   /** Whether parts were dropped since the last RESTORE began. */
   boolean hasDropped;
 
@@ -90,6 +93,7 @@ final class ModelTable {
     copy.restores.addAll(restores);
     copy.begunRestores.addAll(begunRestores);
     copy.arriving.addAll(arriving);
+    copy.recomputedOutside.addAll(recomputedOutside);
     copy.hasDropped = hasDropped;
     copy.additions.putAll(additions);
     copy.alterations.addAll(alterations);

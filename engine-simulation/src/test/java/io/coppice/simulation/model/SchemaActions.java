@@ -193,6 +193,17 @@ final class SchemaActions {
             .isEmpty(),
         "the defaults form a cycle");
     boolean renews = kind == Kind.ALIAS && !formula.equals(old.formula());
+    if (table.recomputedOutside.contains(old.name())
+        && table.rows().anyMatch(row -> !row.active())) {
+      throw new Abandoned(
+          "ATTACH computes a column by its last expression, and skips those in between");
+    }
+    if (renews && table.rows().anyMatch(row -> !row.active())) {
+      altered.fields().values().stream()
+          .filter(
+              field -> field.kind() == Kind.MATERIALIZED && altered.reads(field.name(), old.name()))
+          .forEach(field -> table.recomputedOutside.add(field.name()));
+    }
     table.alter(altered, row -> renews ? altered.renewed(row, old.name()) : row);
     if (renews) {
       table.changeIds(id -> true, InsertId.Use::asDisturbed);
