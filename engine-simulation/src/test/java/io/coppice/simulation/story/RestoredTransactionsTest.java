@@ -322,7 +322,8 @@ class RestoredTransactionsTest extends TwoTables {
     world.settle();
     b.sql("DETACH TABLE u");
     loseZnodesBeforeTheLogIsRead();
-    assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, () -> restore(b, "t"))).contains("lacks the table at /u");
+    assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, () -> restore(b, "t")))
+        .contains("lacks the table at /u");
     restore(a, "t", "u");
     restore(b, "t");
     b.sql("ATTACH TABLE u");
@@ -398,7 +399,8 @@ class RestoredTransactionsTest extends TwoTables {
     commit(a, 1);
     setBackBeforeTheLogIsRead();
     a.sql("DETACH TABLE u");
-    assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, () -> restore(a, "t"))).contains("lacks the table at /u");
+    assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, () -> restore(a, "t")))
+        .contains("lacks the table at /u");
     a.sql("ATTACH TABLE u");
     restore(a, "t", "u");
     restore(b, "t", "u");
