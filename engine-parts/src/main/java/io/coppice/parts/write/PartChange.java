@@ -29,7 +29,8 @@ import java.util.stream.Stream;
  * <p>Immutable.
  *
  * @param columns those that stay, by their new names, in the order that the part has them
- * @param gone the names of those that do not, and the names that later commands give in their place
+ * @param gone the names of those that do not, the names that later commands give in their place,
+ *     and converted columns that the part does not store
  * @param droppedIndexes skip indexes whose files go
  * @param ttl whether the times of rows are found out anew
  * @param droppedProjections projections whose directories go
@@ -200,8 +201,12 @@ public record PartChange(
     DataType type =
         modify.nullability().orElse(false) && !said.nullable() ? new NullableType(said) : said;
     Map<String, Column> changed = new LinkedHashMap<>(columns);
-    changed.computeIfPresent(modify.column().name(), (name, column) -> column.then(type));
-    return new PartChange(changed, gone, droppedIndexes, ttl, droppedProjections);
+    Set<String> lost = new TreeSet<>(gone);
+    String name = modify.column().name();
+    if (changed.computeIfPresent(name, (any, column) -> column.then(type)) == null) {
+      lost.add(name); // an index or a projection may hold its defaults, in the former type
+    }
+    return new PartChange(changed, lost, droppedIndexes, ttl, droppedProjections);
   }
 
   private PartChange without(Alter.Element element, String name) {
