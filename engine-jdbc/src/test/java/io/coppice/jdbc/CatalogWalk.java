@@ -578,6 +578,8 @@ abstract class CatalogWalk {
           "SELECT id, %s OVER (ORDER BY id ROWS BETWEEN 2 PRECEDING AND 1 PRECEDING) FROM many WHERE id < 5"
               .formatted(call));
     }
+    // All its drawn arguments may be invalid, and it has no plain call without a window.
+    check("ntile", "SELECT id, ntile(3) OVER (ORDER BY id) FROM many WHERE id < 7");
     requireAnswers();
     assertNoDifferenceAnywhere(50);
   }
