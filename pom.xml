@@ -48,25 +48,28 @@
   </modules>
 
   <properties>
-    <flyway.version>13.13.0</flyway.version>
-    <hibernate.version>7.4.17.Final</hibernate.version>
-    <micrometer.version>1.16.9</micrometer.version>
+    <flyway.version>13.15.0</flyway.version>
+    <hibernate.version>7.4.18.Final</hibernate.version>
+    <micrometer.version>1.18.1</micrometer.version>
+    <!-- The jars run in their users' JVMs, and every release has promised Java 17. -->
     <maven.compiler.release>17</maven.compiler.release>
+    <!-- The JDK of the build. .ci/run full lowers it, to run the tests on Java 17 too. -->
+    <build.java>25</build.java>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-11-30T00:00:00Z</project.build.outputTimestamp>
-    <arrow.version>19.0.0</arrow.version>
-    <aws.version>2.57.8</aws.version>
-    <parquet.version>1.17.0</parquet.version>
-    <zookeeper.version>3.9.5</zookeeper.version>
-    <!-- The one that ZooKeeper brings. -->
-    <netty.version>4.1.130.Final</netty.version>
-    <calcite.version>1.42.0</calcite.version>
+    <arrow.version>20.0.0</arrow.version>
+    <aws.version>2.61.10</aws.version>
+    <parquet.version>1.18.2</parquet.version>
+    <zookeeper.version>3.10.0</zookeeper.version>
+    <!-- ZooKeeper is built with Netty 4.1. -->
+    <netty.version>4.1.142.Final</netty.version>
+    <calcite.version>1.43.0</calcite.version>
     <!-- The one that Calcite was built with; PushdownTest checks it. -->
     <janino.version>3.1.12</janino.version>
     <curator.version>5.9.0</curator.version>
-    <errorprone.version>2.42.0</errorprone.version>
-    <gjf.version>1.28.0</gjf.version>
-    <jetty.version>12.1.14</jetty.version>
+    <errorprone.version>2.54.0</errorprone.version>
+    <gjf.version>1.36.1</gjf.version>
+    <jetty.version>12.1.16</jetty.version>
     <jmh.version>1.37</jmh.version>
     <!-- For the tests that compare with Arrow's own readers and writers; profiles add what newer JVMs want. -->
     <jvm.flags.newer/>
@@ -94,7 +97,7 @@
       <dependency>
         <groupId>org.junit</groupId>
         <artifactId>junit-bom</artifactId>
-        <version>5.14.4</version>
+        <version>5.14.5</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>
@@ -290,12 +293,12 @@
       <dependency>
         <groupId>org.apache.httpcomponents.client5</groupId>
         <artifactId>httpclient5</artifactId>
-        <version>5.6.5</version>
+        <version>5.7</version>
       </dependency>
       <dependency>
         <groupId>org.apache.httpcomponents.core5</groupId>
         <artifactId>httpcore5</artifactId>
-        <version>5.4.4</version>
+        <version>5.5.1</version>
       </dependency>
       <dependency>
         <groupId>org.snakeyaml</groupId>
@@ -305,23 +308,23 @@
       <dependency>
         <groupId>com.clickhouse</groupId>
         <artifactId>client-v2</artifactId>
-        <version>0.10.0</version>
+        <version>0.11.3</version>
       </dependency>
       <dependency>
         <groupId>com.clickhouse</groupId>
         <artifactId>clickhouse-data</artifactId>
-        <version>0.10.0</version>
+        <version>0.11.3</version>
       </dependency>
       <dependency>
         <groupId>com.clickhouse</groupId>
         <artifactId>clickhouse-jdbc</artifactId>
-        <version>0.10.0</version>
+        <version>0.11.3</version>
       </dependency>
       <dependency>
         <!-- Curator and ClickHouse's driver need a newer one than tpch brings. -->
         <groupId>com.google.guava</groupId>
         <artifactId>guava</artifactId>
-        <version>33.4.6-jre</version>
+        <version>33.8.0-jre</version>
       </dependency>
       <dependency>
         <groupId>org.antlr</groupId>
@@ -366,7 +369,7 @@
       <dependency>
         <groupId>com.github.luben</groupId>
         <artifactId>zstd-jni</artifactId>
-        <version>1.5.7-28</version>
+        <version>1.5.7-29</version>
       </dependency>
       <dependency>
         <groupId>org.brotli</groupId>
@@ -396,12 +399,12 @@
       <dependency>
         <groupId>com.google.re2j</groupId>
         <artifactId>re2j</artifactId>
-        <version>1.8</version>
+        <version>1.9</version>
       </dependency>
       <dependency>
         <groupId>org.roaringbitmap</groupId>
         <artifactId>RoaringBitmap</artifactId>
-        <version>1.6.10</version>
+        <version>2.0.0</version>
       </dependency>
       <dependency>
         <groupId>com.github.ben-manes.caffeine</groupId>
@@ -471,12 +474,12 @@
       <dependency>
         <groupId>io.dropwizard.metrics</groupId>
         <artifactId>metrics-core</artifactId>
-        <version>3.2.5</version>
+        <version>4.2.40</version>
       </dependency>
       <dependency>
         <groupId>org.xerial.snappy</groupId>
         <artifactId>snappy-java</artifactId>
-        <version>1.1.10.4</version>
+        <version>1.1.10.13</version>
       </dependency>
       <dependency>
         <groupId>info.picocli</groupId>
@@ -486,22 +489,22 @@
       <dependency>
         <groupId>org.jline</groupId>
         <artifactId>jline</artifactId>
-        <version>3.26.3</version>
+        <version>4.7.1</version>
       </dependency>
       <dependency>
         <groupId>com.fasterxml.jackson.core</groupId>
         <artifactId>jackson-core</artifactId>
-        <version>2.21.0</version>
+        <version>2.23.1</version>
       </dependency>
       <dependency>
         <groupId>com.fasterxml.jackson.core</groupId>
         <artifactId>jackson-databind</artifactId>
-        <version>2.21.0</version>
+        <version>2.23.1</version>
       </dependency>
       <dependency>
         <groupId>com.fasterxml.jackson.core</groupId>
         <artifactId>jackson-annotations</artifactId>
-        <version>2.21</version>
+        <version>2.23</version>
       </dependency>
       <dependency>
         <groupId>org.apache.commons</groupId>
@@ -511,12 +514,12 @@
       <dependency>
         <groupId>commons-io</groupId>
         <artifactId>commons-io</artifactId>
-        <version>2.20.0</version>
+        <version>2.22.0</version>
       </dependency>
       <dependency>
         <groupId>org.tukaani</groupId>
         <artifactId>xz</artifactId>
-        <version>1.12</version>
+        <version>1.13</version>
       </dependency>
       <dependency>
         <groupId>io.trino.tpcds</groupId>
@@ -561,12 +564,12 @@
       <dependency>
         <groupId>net.bytebuddy</groupId>
         <artifactId>byte-buddy</artifactId>
-        <version>1.18.3</version>
+        <version>1.18.18</version>
       </dependency>
       <dependency>
         <groupId>com.tngtech.archunit</groupId>
         <artifactId>archunit-junit5</artifactId>
-        <version>1.5.0</version>
+        <version>1.5.1</version>
       </dependency>
       <dependency>
         <groupId>org.apache.calcite</groupId>
@@ -581,7 +584,7 @@
       <dependency>
         <groupId>org.apache.calcite.avatica</groupId>
         <artifactId>avatica-core</artifactId>
-        <version>1.29.0</version>
+        <version>1.30.0</version>
       </dependency>
       <dependency>
         <groupId>org.apache.kafka</groupId>
@@ -591,17 +594,17 @@
       <dependency>
         <groupId>com.h2database</groupId>
         <artifactId>h2</artifactId>
-        <version>2.3.232</version>
+        <version>2.6.260</version>
       </dependency>
       <dependency>
         <groupId>org.postgresql</groupId>
         <artifactId>postgresql</artifactId>
-        <version>42.7.13</version>
+        <version>42.7.15</version>
       </dependency>
       <dependency>
         <groupId>org.duckdb</groupId>
         <artifactId>duckdb_jdbc</artifactId>
-        <version>2.0.0.1</version>
+        <version>2.0.1.0</version>
       </dependency>
       <dependency>
         <groupId>org.openjdk.jmh</groupId>
@@ -639,7 +642,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-compiler-plugin</artifactId>
-          <version>3.14.1</version>
+          <version>3.16.0</version>
           <configuration>
             <showWarnings>true</showWarnings>
             <compilerArgs>
@@ -652,7 +655,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
           <configuration>
             <argLine>${test.jit} ${test.options}</argLine>
             <groups>${test.groups}</groups>
@@ -674,7 +677,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-jar-plugin</artifactId>
-          <version>3.4.2</version>
+          <version>3.5.1</version>
           <executions>
             <execution>
               <id>default-jar</id>
@@ -700,32 +703,32 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-dependency-plugin</artifactId>
-          <version>3.8.1</version>
+          <version>3.11.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-resources-plugin</artifactId>
-          <version>3.3.1</version>
+          <version>3.5.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-clean-plugin</artifactId>
-          <version>3.4.1</version>
+          <version>3.5.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-install-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-deploy-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <groupId>com.diffplug.spotless</groupId>
           <artifactId>spotless-maven-plugin</artifactId>
-          <version>3.11.0</version>
+          <version>3.12.0</version>
           <configuration>
             <java>
               <googleJavaFormat>
@@ -741,7 +744,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
-        <version>3.6.2</version>
+        <version>3.8.0</version>
         <executions>
           <execution>
             <id>rules</id>
@@ -751,10 +754,10 @@
             <configuration>
               <rules>
                 <requireJavaVersion>
-                  <version>[17,)</version>
+                  <version>[${build.java},)</version>
                 </requireJavaVersion>
                 <requireMavenVersion>
-                  <version>[3.8.1,)</version>
+                  <version>[3.10,)</version>
                 </requireMavenVersion>
                 <bannedDependencies>
                   <excludes>
@@ -771,7 +774,7 @@
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>build-helper-maven-plugin</artifactId>
-        <version>3.6.1</version>
+        <version>3.8.0</version>
         <executions>
           <execution>
             <!-- Tests get a JVM for each core, up to 8, if each has 3 GB beside 2 GB for Maven. -DforkCount=N overrides it. -->
@@ -826,7 +829,7 @@
 
   <profiles>
     <profile>
-      <!-- Static analysis of all code, on Java 17; .ci/run lint runs it and fails on its warnings.
+      <!-- Static analysis of all code; .ci/run lint runs it and fails on its warnings.
            It compiles into a directory of its own, so that classes of another build are never taken as checked. -->
       <id>lint</id>
       <build>
@@ -840,9 +843,9 @@
               <compilerArgs combine.children="append">
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
-                <!-- Off: matters of taste (grouping, text blocks, switch forms), checks that suit neither byte code nor
+                <!-- Off: matters of taste (grouping, text blocks, switch forms, named formats, Guava's return types), checks that suit neither byte code nor
                      records of arrays inside a package. All others are fixed, not silenced. -->
-                <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/target/(lint/)?generated-.* -Xep:OperatorPrecedence:OFF -Xep:StringSplitter:OFF -Xep:ArrayRecordComponent:OFF -Xep:EnumOrdinal:OFF -Xep:StringConcatToTextBlock:OFF -Xep:StatementSwitchToExpressionSwitch:OFF -Xep:IdentityHashMapUsage:OFF -Xep:NonApiType:OFF -Xep:ReachabilityFenceUsage:OFF -Xep:CanonicalDuration:OFF -Xep:ByteBufferBackingArray:OFF</arg>
+                <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/target/(lint/)?generated-.* -Xep:OperatorPrecedence:OFF -Xep:StringSplitter:OFF -Xep:ArrayRecordComponent:OFF -Xep:EnumOrdinal:OFF -Xep:StringConcatToTextBlock:OFF -Xep:StatementSwitchToExpressionSwitch:OFF -Xep:IdentityHashMapUsage:OFF -Xep:NonApiType:OFF -Xep:ReachabilityFenceUsage:OFF -Xep:CanonicalDuration:OFF -Xep:InlineFormatString:OFF -Xep:MixedMutabilityReturnType:OFF -Xep:ByteBufferBackingArray:OFF</arg>
               </compilerArgs>
               <annotationProcessorPaths>
                 <path>
@@ -957,7 +960,7 @@
           <plugin>
             <groupId>org.codehaus.mojo</groupId>
             <artifactId>buildnumber-maven-plugin</artifactId>
-            <version>3.2.0</version>
+            <version>3.5.0</version>
             <inherited>false</inherited>
             <executions>
               <execution>
@@ -1065,7 +1068,7 @@
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-antrun-plugin</artifactId>
-            <version>3.1.0</version>
+            <version>3.2.0</version>
             <executions>
               <execution>
                 <id>former-version</id>
@@ -1122,7 +1125,7 @@
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-source-plugin</artifactId>
-            <version>3.3.1</version>
+            <version>3.5.0</version>
             <executions>
               <execution>
                 <goals>
@@ -1151,7 +1154,7 @@
           <plugin>
             <groupId>org.codehaus.mojo</groupId>
             <artifactId>exec-maven-plugin</artifactId>
-            <version>3.6.4</version>
+            <version>3.8.1</version>
             <executions>
               <execution>
                 <id>javadoc</id>
@@ -1171,7 +1174,7 @@
           <plugin>
             <groupId>org.cyclonedx</groupId>
             <artifactId>cyclonedx-maven-plugin</artifactId>
-            <version>2.9.1</version>
+            <version>2.9.3</version>
             <executions>
               <execution>
                 <!-- After package, so that it has the hashes of the finished jars. -->

@@ -13,7 +13,7 @@
 
   <properties>
     <module.name>io.coppice.jdbc</module.name>
-    <spring.version>7.0.11</spring.version>
+    <spring.version>7.1.1</spring.version>
     <!-- The last line of releases that runs on Java 17. -->
     <jooq.version>3.19.40</jooq.version>
   </properties>
@@ -151,7 +151,7 @@
     <dependency>
       <groupId>org.mybatis</groupId>
       <artifactId>mybatis</artifactId>
-      <version>3.5.19</version>
+      <version>3.6.0</version>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -14,6 +14,7 @@
   <properties>
     <module.name>io.coppice.spark</module.name>
     <spark.version>4.3.0</spark.version>
+    <arrow.version>19.0.0</arrow.version>
     <netty.version>4.2.13.Final</netty.version>
     <!-- One JVM, whose tests share a SparkSession. -->
     <forkCount>1</forkCount>

@@ -22,7 +22,7 @@ jobs:
     timeout-minutes: 360
     container:
       # ClickHouse 18.16.1 is a package of this Debian release. One test creates network namespaces.
-      image: node:20-bookworm
+      image: node:26-bookworm
       options: --init --privileged
     defaults:
       run:
@@ -37,9 +37,14 @@ jobs:
         with:
           distribution: temurin
           java-version: |
-            25
             17
+            25
           cache: maven
+      - name: Install Maven 3.10, which Debian lacks
+        working-directory: /opt
+        run: |
+          mvn -B -ntp -q dependency:unpack -Dartifact=org.apache.maven:apache-maven:3.10.3:tar.gz:bin -DoutputDirectory=/opt
+          echo /opt/apache-maven-3.10.3/bin >> "$GITHUB_PATH"
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none

@@ -80,6 +80,7 @@ final class AnyCaseNames extends CalciteCatalogReader {
   }
 
   /** Gives the schemas, tables and aliases of tables in a statement their exact names. */
+  @SuppressWarnings("ReferenceEquality")
   void respell(SqlNode statement) {
     List<SqlNode> nodes = nodes(statement).toList();
     Set<String> queries = new HashSet<>();

@@ -127,6 +127,7 @@ record FineParameters(DataContext values, List<AvaticaParameter> parameters)
         });
   }
 
+  @SuppressWarnings("ReferenceEquality")
   private static <T> T proxy(Class<T> type, InvocationHandler handler) {
     return type.cast(
         Proxy.newProxyInstance(

@@ -147,7 +147,7 @@ final class MixedTimes {
                 : withOperands(written, one -> as(Kind.INSTANT, one.accept(this), inputs));
           }
 
-          /** The default of lag or lead is an alternative of its value. */
+          // The default of lag or lead is an alternative of its value.
           @Override
           public RexNode visitOver(RexOver written) {
             RexOver over = (RexOver) super.visitOver(written);

@@ -108,7 +108,7 @@ final class WideTime {
         null,
         null,
         ScalarFunctionImpl.create(method)) {
-      /** Calcite would fold a constant into a literal of milliseconds. */
+      // Calcite would fold a constant into a literal of milliseconds.
       @Override
       public boolean isDynamicFunction() {
         return true;

@@ -107,6 +107,7 @@ public final class CallLog implements Ensemble {
     }
   }
 
+  @SuppressWarnings("ReferenceEquality")
   @Override
   public Coordinator session() {
     Coordinator session = ensemble.session();

@@ -221,6 +221,7 @@ class TimeRoutesTest {
         "Timestamp", time -> Timestamp.from(time.toInstant()));
   }
 
+  @SuppressWarnings("ReferenceEquality")
   private Map<String, Writer> writers() {
     Map<String, Writer> all = new LinkedHashMap<>();
     all.put("a text", (id, time) -> insert(standard, id, "'" + TEXT.format(time) + "'"));
@@ -478,6 +479,7 @@ class TimeRoutesTest {
   }
 
   /** A parameter of each class finds the rows that any route has written, and changes them. */
+  @SuppressWarnings("ReferenceEquality")
   private void requireFound(int copies) throws SQLException {
     ZonedDateTime time = LocalDateTime.parse(TIMES.get(0)).atZone(zone);
     for (Connection connection : List.of(standard, plain)) {

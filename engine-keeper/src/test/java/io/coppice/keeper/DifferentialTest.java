@@ -177,6 +177,7 @@ class DifferentialTest {
       return random.nextInt(3) > 0 ? known : known + "/" + (char) ('a' + random.nextInt(3));
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private Object request(int kind, ZooKeeper client, String path, Watcher watcher)
         throws Exception {
       Stat stat = new Stat();

@@ -1,5 +1,6 @@
 package io.coppice.parquet;
 
+import com.google.errorprone.annotations.FormatMethod;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import java.io.IOException;
@@ -44,6 +45,7 @@ final class Damage {
   }
 
   /** The error for what a valid file may have and this reader does not support. */
+  @FormatMethod
   static EngineException unsupported(String format, Object... arguments) {
     return EngineException.of(
         ErrorCode.NOT_IMPLEMENTED,
@@ -52,6 +54,7 @@ final class Damage {
   }
 
   /** The error that something of a file cannot be. */
+  @FormatMethod
   static IOException broken(String format, Object... arguments) {
     return new IOException(String.format(java.util.Locale.ROOT, format, arguments));
   }

@@ -64,6 +64,7 @@ final class S3Range {
     return attempt == null ? 0 : target.remaining();
   }
 
+  @SuppressWarnings("ReferenceEquality")
   private synchronized void put(Object own, byte[] bytes, int count) throws IOException {
     if (attempt != own) {
       throw new IOException("the request was given up");

@@ -1,6 +1,5 @@
 package io.coppice.server;
 
-import static io.coppice.server.OneHostCluster.values;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.query.Session;
@@ -58,7 +57,7 @@ class DistantSearchesTest {
               "numbers(5) AS n LEFT JOIN merged ON number = id")) {
         for (String needle : List.of("'Error'", "(SELECT 'Error')")) {
           String sql = "SELECT id FROM %s WHERE hasToken(body, %s)".formatted(source, needle);
-          assertThat(values(session, sql)).as(sql).containsExactly("1", "3");
+          assertThat(OneHostCluster.values(session, sql)).as(sql).containsExactly("1", "3");
         }
       }
     }
@@ -72,7 +71,7 @@ class DistantSearchesTest {
         String sql =
             "SELECT l.id FROM dist AS d %s AS l ON l.id = d.id %s hasToken(l.body, 'Error')"
                 .formatted(join, clause);
-        assertThat(values(cluster.admin("SET prefer_localhost_replica = 0"), sql))
+        assertThat(OneHostCluster.values(cluster.admin("SET prefer_localhost_replica = 0"), sql))
             .as(sql)
             .filteredOn(id -> !id.equals("0"))
             .containsExactly("1", "3");
@@ -97,12 +96,14 @@ class DistantSearchesTest {
               " WHERE intDiv(9, id) > 0",
               " WHERE hasAnyTokens(body, 'ERROR FINE') OR intDiv(9, id) = 0")) {
         String sql = "SELECT id FROM " + source + where;
-        assertThat(values(cluster.login("ann"), sql)).as(sql).containsExactly("2");
-        assertThat(values(cluster.login("bob"), sql)).as(sql).containsExactly("1", "3");
+        assertThat(OneHostCluster.values(cluster.login("ann"), sql)).as(sql).containsExactly("2");
+        assertThat(OneHostCluster.values(cluster.login("bob"), sql))
+            .as(sql)
+            .containsExactly("1", "3");
       }
     }
     assertThat(
-            values(
+            OneHostCluster.values(
                 cluster.login("bob"),
                 "SELECT id FROM seen WHERE hasToken(body, 'Error') OR intDiv(9, id) = 0"))
         .containsExactly("1", "3");
@@ -121,8 +122,8 @@ class DistantSearchesTest {
             "INSERT INTO a" + ROWS,
             "SYSTEM SYNC REPLICA b",
             "ALTER TABLE a ON CLUSTER c DELETE WHERE hasToken(body, (SELECT 'Error')) SETTINGS mutations_sync = 2");
-    assertThat(values(session, "SELECT id FROM a")).containsExactly("2");
-    assertThat(values(session, "SELECT id FROM b")).containsExactly("2");
+    assertThat(OneHostCluster.values(session, "SELECT id FROM a")).containsExactly("2");
+    assertThat(OneHostCluster.values(session, "SELECT id FROM b")).containsExactly("2");
   }
 
   @Test
@@ -139,7 +140,7 @@ class DistantSearchesTest {
           "INSERT INTO outbox SELECT " + way + ", '{\"d\": \"2024-01-01\"}' AS line, line");
     }
     assertThat(
-            values(
+            OneHostCluster.values(
                 cluster.admin(
                     "SET input_format_try_infer_dates = 1", "SYSTEM FLUSH DISTRIBUTED outbox"),
                 "SELECT concat(dynamicType(given.d), dynamicType(made.d), toString(toHour(at)), type) FROM inbox"))

@@ -1,7 +1,6 @@
 package io.coppice.server;
 
 import static io.coppice.server.OneHostCluster.run;
-import static io.coppice.server.OneHostCluster.values;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -78,7 +77,9 @@ class ForwardedStatementsTest {
           "CREATE OR REPLACE TABLE ev ENGINE = MergeTree ORDER BY id AS SELECT number + 1 AS id"
               + " FROM numbers(3)",
           mutation);
-      assertThat(values(ann, "SELECT id FROM ev")).as(mutation).containsExactly("2", "3");
+      assertThat(OneHostCluster.values(ann, "SELECT id FROM ev"))
+          .as(mutation)
+          .containsExactly("2", "3");
     }
     run(ann, "CREATE TEMPORARY TABLE gone (id UInt64)");
     refused(ErrorCode.BAD_ARGUMENTS, ann, "DELETE FROM ev ON CLUSTER c WHERE id IN gone");
@@ -92,9 +93,9 @@ class ForwardedStatementsTest {
         "CREATE TABLE vault.copy ON CLUSTER c ENGINE = MergeTree ORDER BY s AS SELECT s,"
             + " currentDatabase() FROM t",
         "CREATE TABLE vault.far ON CLUSTER c AS t ENGINE = Distributed(c, currentDatabase(), t)");
-    assertThat(values(admin, "SELECT s || `currentDatabase()` FROM vault.copy"))
+    assertThat(OneHostCluster.values(admin, "SELECT s || `currentDatabase()` FROM vault.copy"))
         .containsExactly("shopshop");
-    assertThat(values(admin, "SELECT s FROM vault.far")).containsExactly("shop");
+    assertThat(OneHostCluster.values(admin, "SELECT s FROM vault.far")).containsExactly("shop");
   }
 
   @Test
@@ -112,17 +113,18 @@ class ForwardedStatementsTest {
                 "merge(if(currentUser() = '" + user + "', 'shop', 'vault'), '^t$')",
                 "(SELECT id, currentDatabase() AS s FROM t)")) {
           assertThat(
-                  values(
+                  OneHostCluster.values(
                       session, "SELECT b.s FROM dist AS a JOIN " + source + " AS b ON a.id = b.id"))
               .as(source)
               .containsExactly("shop");
           assertThat(
-                  values(session, "SELECT s FROM dist WHERE s IN (SELECT s FROM " + source + ")"))
+                  OneHostCluster.values(
+                      session, "SELECT s FROM dist WHERE s IN (SELECT s FROM " + source + ")"))
               .as(source)
               .containsExactly("shop");
         }
         run(session, "CREATE TEMPORARY TABLE gone (id UInt64)", "INSERT INTO gone VALUES (7)");
-        assertThat(values(session, "SELECT s FROM dist WHERE id + 6 IN gone"))
+        assertThat(OneHostCluster.values(session, "SELECT s FROM dist WHERE id + 6 IN gone"))
             .containsExactly("shop");
       }
     }
@@ -133,19 +135,20 @@ class ForwardedStatementsTest {
     for (int local = 0; local < 2; local++) {
       Session admin = cluster.admin("USE shop", "SET prefer_localhost_replica = " + local);
       assertThat(
-              values(
+              OneHostCluster.values(
                   admin,
                   "SELECT s FROM dist SETTINGS additional_table_filters = {'t': 'id NOT IN gone'}"))
           .isEmpty();
       assertThat(
-              values(
+              OneHostCluster.values(
                   admin,
                   "SELECT s FROM cluster(c, default.t) SETTINGS additional_table_filters = {'t':"
                       + " '0'}"))
           .containsExactly("default");
       String aliased = "SELECT s FROM cluster(c, default.t) f SETTINGS additional_table_filters = ";
-      assertThat(values(admin, aliased + "{'f': 'empty(s)'}")).isEmpty();
-      assertThat(values(admin, aliased + "{'f': 'notEmpty(s)'}")).containsExactly("default");
+      assertThat(OneHostCluster.values(admin, aliased + "{'f': 'empty(s)'}")).isEmpty();
+      assertThat(OneHostCluster.values(admin, aliased + "{'f': 'notEmpty(s)'}"))
+          .containsExactly("default");
     }
   }
 
@@ -160,8 +163,9 @@ class ForwardedStatementsTest {
         "CREATE TABLE shop.twice AS shop.mine ENGINE = Distributed(c, shop, all_mine)");
     for (int local = 0; local < 2; local++) {
       Session ann = cluster.login("ann", "SET prefer_localhost_replica = " + local);
-      assertThat(values(ann, "SELECT owner FROM shop.all_mine")).containsExactly("ann");
-      assertThat(values(ann, "SELECT owner FROM shop.twice")).containsExactly("ann");
+      assertThat(OneHostCluster.values(ann, "SELECT owner FROM shop.all_mine"))
+          .containsExactly("ann");
+      assertThat(OneHostCluster.values(ann, "SELECT owner FROM shop.twice")).containsExactly("ann");
     }
     try (BufferAllocator allocator = new RootAllocator();
         NativeClient ann =
@@ -200,12 +204,16 @@ class ForwardedStatementsTest {
                 + table
                 + " ENGINE = MergeTree ORDER BY owner AS SELECT * FROM "
                 + view);
-        assertThat(values(ann, "SELECT owner FROM " + name)).as(table).containsExactly("ann");
+        assertThat(OneHostCluster.values(ann, "SELECT owner FROM " + name))
+            .as(table)
+            .containsExactly("ann");
         run(
             ann,
             "INSERT INTO " + name + " VALUES ('default')",
             "ALTER TABLE " + table + " DELETE WHERE owner IN (SELECT owner FROM " + view + ")");
-        assertThat(values(ann, "SELECT owner FROM " + name)).as(table).containsExactly("default");
+        assertThat(OneHostCluster.values(ann, "SELECT owner FROM " + name))
+            .as(table)
+            .containsExactly("default");
         run(ann, "DROP TABLE " + name + " SYNC");
       }
     }
@@ -228,8 +236,8 @@ class ForwardedStatementsTest {
                 + " AS SELECT owner FROM myself",
             "SYSTEM WAIT VIEW fresh");
     cluster.admin("INSERT INTO shop.ticks VALUES (1)");
-    assertThat(values(ann, "SELECT owner FROM fed")).containsExactly("ann");
-    assertThat(values(ann, "SELECT owner FROM fresh")).containsExactly("ann");
+    assertThat(OneHostCluster.values(ann, "SELECT owner FROM fed")).containsExactly("ann");
+    assertThat(OneHostCluster.values(ann, "SELECT owner FROM fresh")).containsExactly("ann");
   }
 
   /** Such a view once chose a granted table for the check, and any other on the shards. */
@@ -252,7 +260,9 @@ class ForwardedStatementsTest {
       String create = "CREATE OR REPLACE VIEW chosen AS ";
       refused(ErrorCode.ACCESS_DENIED, ann, create + query.replace("DB", database));
       run(ann, create + query.replace("DB", "currentDatabase()"));
-      assertThat(values(ann, "SELECT s FROM chosen")).as(query).containsExactly("shop");
+      assertThat(OneHostCluster.values(ann, "SELECT s FROM chosen"))
+          .as(query)
+          .containsExactly("shop");
     }
   }
 
@@ -271,7 +281,7 @@ class ForwardedStatementsTest {
           ErrorCode.ACCESS_DENIED, eve, "CREATE VIEW wide ON CLUSTER c AS SELECT * FROM " + source);
     }
     run(eve, "CREATE VIEW narrow ON CLUSTER c AS SELECT s FROM t");
-    assertThat(values(eve, "SELECT s FROM narrow")).containsExactly("shop");
+    assertThat(OneHostCluster.values(eve, "SELECT s FROM narrow")).containsExactly("shop");
   }
 
   @Test
@@ -285,7 +295,9 @@ class ForwardedStatementsTest {
         "CREATE ROW POLICY one ON shop.named USING named.id > 0 AND shop.named.id < 2 TO joe");
     Session joe = cluster.login("joe", "USE shop", "SET prefer_localhost_replica = 0");
     for (String source : List.of("named", "named AS other", "far_named", "merge('^named$')")) {
-      assertThat(values(joe, "SELECT id FROM " + source)).as(source).containsExactly("1");
+      assertThat(OneHostCluster.values(joe, "SELECT id FROM " + source))
+          .as(source)
+          .containsExactly("1");
     }
   }
 
@@ -293,7 +305,7 @@ class ForwardedStatementsTest {
   void theFiltersOfASubqueryNameTheSameTablesOnAShard() {
     Session admin = cluster.admin("USE shop", "SET prefer_localhost_replica = 0");
     assertThat(
-            values(
+            OneHostCluster.values(
                 admin,
                 "SELECT s FROM dist WHERE id IN (SELECT id FROM t SETTINGS additional_table_filters"
                     + " = {'t': 'id NOT IN gone'})"))
@@ -348,7 +360,7 @@ class ForwardedStatementsTest {
           .isEqualTo(200);
     }
     assertThat(
-            values(
+            OneHostCluster.values(
                 cluster.admin(),
                 "SELECT extract(value, 'by_[a-z]+') AS s FROM system.zookeeper WHERE path ="
                     + " '/clickhouse/task_queue/ddl' AND position(value, '"

@@ -1,7 +1,6 @@
 package io.coppice.server;
 
 import static io.coppice.server.OneHostCluster.run;
-import static io.coppice.server.OneHostCluster.values;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -120,13 +119,13 @@ class RoutesPropertyTest {
       }
       assertThat(wrong).isEmpty();
       Session naming = session(List.of("SET enable_named_columns_in_function_tuple = 1"));
-      assertThat(values(naming, "SELECT k FROM shop.far WHERE (k, x) IN ((2, 0))"))
+      assertThat(OneHostCluster.values(naming, "SELECT k FROM shop.far WHERE (k, x) IN ((2, 0))"))
           .containsExactly("2");
       for (String query :
           List.of(
               "SELECT (k AS a, x AS b) FROM shop.far",
               "SELECT k FROM (SELECT k, x FROM shop.far) WHERE (k AS a, x AS b).1 = 2")) {
-        assertThatThrownBy(() -> values(naming, query), query)
+        assertThatThrownBy(() -> OneHostCluster.values(naming, query), query)
             .hasMessageContaining("across shards");
       }
       String twice = "remote('127.0.0.1:%1$s,127.0.0.1:%1$s', shop.t)".formatted(cluster.port);
@@ -136,9 +135,9 @@ class RoutesPropertyTest {
               "SELECT toString((max(k), count())) FROM (SELECT k FROM $) WHERE k > 99",
               "SELECT toString((n GLOBAL IN (SELECT nullIf(number, 0) FROM numbers(3)) AS found, max(k))) FROM $ GROUP BY found",
               "SELECT n FROM $ GROUP BY n HAVING max(n) NOT IN (SELECT nullIf(number, 0) FROM numbers(3))")) {
-        assertThat(values(session(on), query.replace("$", twice)))
+        assertThat(OneHostCluster.values(session(on), query.replace("$", twice)))
             .as(query)
-            .isEqualTo(values(session(on), query.replace("$", "shop.t")));
+            .isEqualTo(OneHostCluster.values(session(on), query.replace("$", "shop.t")));
       }
     }
   }
@@ -231,8 +230,9 @@ class RoutesPropertyTest {
       Session own = session(session);
       // An operand that a WHERE happens to skip may be computed by another route.
       Expression parsed = Parser.expression(condition);
-      values(own, "SELECT ignore(" + String.join(", ", operands(parsed)) + ") FROM shop.t");
-      return Optional.of(values(own, "SELECT k FROM shop.t WHERE " + condition));
+      OneHostCluster.values(
+          own, "SELECT ignore(" + String.join(", ", operands(parsed)) + ") FROM shop.t");
+      return Optional.of(OneHostCluster.values(own, "SELECT k FROM shop.t WHERE " + condition));
     } catch (EngineException e) {
       assertThat(e.code())
           .as(condition + ": " + e.getMessage())
@@ -396,14 +396,16 @@ class RoutesPropertyTest {
           } catch (IOException e) {
             throw new UncheckedIOException(e);
           }
-          return values(
+          return OneHostCluster.values(
               cluster.admin(), "SELECT k FROM file('" + files + "/kept.csv', CSV, 'k UInt64')");
         });
   }
 
   private void query(String route, String query) {
     routes.put(
-        route, trial -> values(session(trial.author()), query.replace("$", trial.condition())));
+        route,
+        trial ->
+            OneHostCluster.values(session(trial.author()), query.replace("$", trial.condition())));
   }
 
   private void stored(String route, String read, String... statements) {
@@ -414,7 +416,7 @@ class RoutesPropertyTest {
           for (String sql : statements) {
             run(author, sql.replace("$", trial.condition()));
           }
-          return values(session(trial.reader()), read);
+          return OneHostCluster.values(session(trial.reader()), read);
         });
   }
 
@@ -428,7 +430,8 @@ class RoutesPropertyTest {
         session(trial.author()),
         "SET mutations_sync = 2",
         update + " mark = " + mark + " WHERE " + trial.condition());
-    return values(cluster.admin(), "SELECT k FROM " + table + " WHERE mark = " + mark);
+    return OneHostCluster.values(
+        cluster.admin(), "SELECT k FROM " + table + " WHERE mark = " + mark);
   }
 
   /** Its reader chooses the zone unless its author has named one. */
@@ -440,13 +443,13 @@ class RoutesPropertyTest {
     if (trial.author().stream().noneMatch(sql -> sql.contains("session_timezone"))) {
       run(reader, "SET session_timezone = ''");
     }
-    return values(reader, "SELECT k FROM pub.v");
+    return OneHostCluster.values(reader, "SELECT k FROM pub.v");
   }
 
   /** The condition moves into a view that has other settings. */
   private List<String> aroundView(Trial trial) {
     run(session(trial.reader()), "CREATE OR REPLACE VIEW pub.v AS SELECT * FROM shop.t");
-    return values(
+    return OneHostCluster.values(
         session(trial.author()),
         "SELECT k FROM pub.v WHERE "
             + trial.condition().replaceAll("\\bhour\\b(?!')", "toHour(v.at)"));
@@ -459,7 +462,7 @@ class RoutesPropertyTest {
             + " WHERE "
             + trial.condition());
     try {
-      return values(
+      return OneHostCluster.values(
           run(session(trial.reader()), "INSERT INTO shop.fed SELECT * FROM shop.t"),
           "SELECT k FROM pub.fed");
     } finally {
@@ -472,7 +475,8 @@ class RoutesPropertyTest {
     run(
         session(trial.reader()),
         "CREATE OR REPLACE FUNCTION chosen AS (" + columns + ") -> " + trial.condition());
-    return values(session(trial.author()), "SELECT k FROM shop.t WHERE chosen(" + columns + ")");
+    return OneHostCluster.values(
+        session(trial.author()), "SELECT k FROM shop.t WHERE chosen(" + columns + ")");
   }
 
   private List<String> policy(Trial trial, String table) {
@@ -480,7 +484,7 @@ class RoutesPropertyTest {
         session(trial.author()),
         "USE shop",
         "CREATE ROW POLICY OR REPLACE p ON shop.t USING " + trial.condition() + " TO ann");
-    return values(
+    return OneHostCluster.values(
         cluster.login("ann", trial.reader().toArray(String[]::new)), "SELECT k FROM " + table);
   }
 }

@@ -21,6 +21,7 @@ final class DecoratedEnsemble implements Ensemble {
     return decorate(ensemble.session());
   }
 
+  @SuppressWarnings("ReferenceEquality")
   private synchronized Coordinator decorate(Coordinator session) {
     if (session != plain) {
       plain = session;

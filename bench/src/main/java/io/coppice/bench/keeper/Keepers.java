@@ -38,7 +38,7 @@ public final class Keepers {
   private static final int WRITES_FOR_A_SNAPSHOT = 120_000;
 
   private final ExecutorService threads = Executors.newCachedThreadPool();
-  private final Figures figures = new Figures("ZooKeeper 3.9.5");
+  private final Figures figures = new Figures("ZooKeeper 3.10.0");
   private final Figures digest = new Figures("Coppice without the digest");
   private final Random random = new Random(1);
   private final List<byte[]> sets =

@@ -42,7 +42,8 @@ enum InsertPattern {
     @Override
     void add(Random random, long untilMillis, List<Insert> to) {
       for (long at = 0; at < untilMillis; at += 500) {
-        int partition = Math.min(random.nextInt(50), random.nextInt(50));
+        int first = random.nextInt(50);
+        int partition = Math.min(first, random.nextInt(50));
         to.add(insert(at, partition, 1_000_000, random));
       }
     }

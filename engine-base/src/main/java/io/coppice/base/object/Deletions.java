@@ -45,6 +45,7 @@ final class Deletions {
    *
    * @param await whether to wait for the deletion, as long as the store answers
    */
+  @SuppressWarnings("ReferenceEquality")
   void delete(ObjectStore store, List<String> keys, boolean await) {
     CompletableFuture<Void> mine = new CompletableFuture<>();
     CompletableFuture<Void> current;

@@ -52,6 +52,7 @@ public final class RadixSort {
    *
    * @param offset the row of {@code words[i]} is {@code rows[offset + i]}
    */
+  @SuppressWarnings("ReferenceEquality")
   void sortWords(long[] words, int from, int to, int[] rows, int offset) {
     if (!Threshold.SORT_INSERTED_ROWS.isExceededBy(to - from)) {
       insert(words, from, to, rows, offset);

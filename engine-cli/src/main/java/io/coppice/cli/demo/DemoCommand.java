@@ -1,5 +1,6 @@
 package io.coppice.cli.demo;
 
+import com.google.errorprone.annotations.FormatMethod;
 import io.coppice.cli.local.ScriptRunner;
 import io.coppice.cli.part.PartsPicture;
 import io.coppice.cli.part.PictureCommand;
@@ -105,6 +106,7 @@ public final class DemoCommand implements Callable<Integer> {
     this.shell = shell;
   }
 
+  @FormatMethod
   private void say(String format, Object... values) {
     shell.line(String.format(Locale.ROOT, format, values));
     shell.flush();

@@ -1,5 +1,6 @@
 package io.coppice.cli.part;
 
+import com.google.errorprone.annotations.FormatMethod;
 import io.coppice.cli.shell.Amounts;
 import java.util.Comparator;
 import java.util.List;
@@ -67,7 +68,7 @@ public final class PartsPicture {
   private static int panel(StringBuilder svg, String table, List<Drawn> parts) {
     List<Drawn> drawn =
         parts.stream()
-            .sorted(Comparator.comparing(Drawn::partition).thenComparing(Drawn::minBlock))
+            .sorted(Comparator.comparing(Drawn::partition).thenComparingLong(Drawn::minBlock))
             .toList();
     List<String> bands = List.copyOf(new TreeSet<>(drawn.stream().map(Drawn::partition).toList()));
     long first = drawn.stream().mapToLong(Drawn::minBlock).min().orElse(0);
@@ -178,6 +179,7 @@ public final class PartsPicture {
     return text.replace("&", "&amp;").replace("<", "&lt;").replace(">", "&gt;");
   }
 
+  @FormatMethod
   private static void line(StringBuilder svg, String format, Object... values) {
     svg.append(String.format(Locale.ROOT, format, values)).append('\n');
   }

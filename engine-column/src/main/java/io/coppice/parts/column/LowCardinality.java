@@ -357,6 +357,7 @@ final class LowCardinality extends Encoding {
         });
   }
 
+  @SuppressWarnings("ReferenceEquality")
   @Override
   public void readCodes(Sources sources, int rows, Codes to) throws IOException {
     Source source = sources.at(indexes);
@@ -503,6 +504,7 @@ final class LowCardinality extends Encoding {
     }
   }
 
+  @SuppressWarnings("ReferenceEquality")
   private void setChunkKeys(boolean withDictionary, FieldVector own, Source source) {
     chunkKeys.filter(k -> current.isEmpty() || k != current.get()).ifPresent(FieldVector::close);
     chunkKeys = Optional.empty();
@@ -536,6 +538,7 @@ final class LowCardinality extends Encoding {
     }
   }
 
+  @SuppressWarnings("ReferenceEquality")
   private void replaceCurrent(FieldVector fresh) {
     if (chunkKeys.isPresent() && current.isPresent() && chunkKeys.get() == current.get()) {
       chunkKeys = Optional.empty();
@@ -568,6 +571,7 @@ final class LowCardinality extends Encoding {
     }
   }
 
+  @SuppressWarnings("ReferenceEquality")
   @Override
   public void close() {
     chunkKeys.filter(k -> current.isEmpty() || k != current.get()).ifPresent(FieldVector::close);

@@ -152,7 +152,7 @@ public final class TypeOperators {
       boolean nullA = x.isNull(a);
       boolean nullB = y.isNull(b);
       if (nullA || nullB) {
-        return nullSign * Boolean.compare(nullA, nullB);
+        return nullSign * Integer.signum(Boolean.compare(nullA, nullB));
       }
     }
     return switch (representation) {
@@ -160,7 +160,8 @@ public final class TypeOperators {
       case FLOAT -> {
         long left = sortKey(x, a);
         long right = sortKey(y, b);
-        yield Long.compare(left, right) * (Math.max(left, right) == Long.MAX_VALUE ? nanSign : 1);
+        yield Integer.signum(Long.compare(left, right))
+            * (Math.max(left, right) == Long.MAX_VALUE ? nanSign : 1);
       }
       case WIDE_SIGNED, WIDE_UNSIGNED ->
           compareWide(ValueComparator.start(x, a), ValueComparator.start(y, b));

@@ -68,7 +68,7 @@ public final class ValueOrdering {
     boolean nullX = x.code()[0] == 0;
     boolean nullY = y.code()[0] == 0;
     if (nullX || nullY) {
-      return nullSign * Boolean.compare(nullX, nullY);
+      return nullSign * Integer.signum(Boolean.compare(nullX, nullY));
     }
     int code = x.code().length;
     return x.equals(y) ? value(x, a, aFrom + code, b, bFrom + code) : x.compareTo(y);
@@ -86,7 +86,7 @@ public final class ValueOrdering {
               : value(type.child(0), a, p + 1, b, q + 1);
       case VARIANT -> {
         if (a[p] == -1 || b[q] == -1) {
-          yield nullSign * Boolean.compare(a[p] == -1, b[q] == -1);
+          yield nullSign * Integer.signum(Boolean.compare(a[p] == -1, b[q] == -1));
         }
         yield a[p] == b[q]
             ? value(type.child(a[p] & 0xFF), a, p + 1, b, q + 1)
@@ -147,7 +147,7 @@ public final class ValueOrdering {
       double x = floating(a, p, width);
       double y = floating(b, q, width);
       return Double.isNaN(x) || Double.isNaN(y)
-          ? nanSign * Boolean.compare(Double.isNaN(x), Double.isNaN(y))
+          ? nanSign * Integer.signum(Boolean.compare(Double.isNaN(x), Double.isNaN(y)))
           : Double.compare(x + 0.0, y + 0.0);
     }
     boolean signed =

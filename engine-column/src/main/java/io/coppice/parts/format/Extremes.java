@@ -182,7 +182,7 @@ public final class Extremes {
     boolean leftNull = x instanceof OfRow row && row.isNull();
     boolean rightNull = y instanceof OfRow row && row.isNull();
     if (leftNull || rightNull) {
-      return (outermost ? 1 : -1) * Boolean.compare(leftNull, rightNull);
+      return (outermost ? 1 : -1) * Integer.signum(Boolean.compare(leftNull, rightNull));
     }
     if (x instanceof OfRow left && y instanceof OfRow right) {
       return ofValues.compare(left.vector(), left.row(), right.vector(), right.row());

@@ -121,7 +121,7 @@ public final class ValueOrder {
     boolean leftNull = representation == Representation.NONE || a.isNull(i);
     boolean rightNull = representation == Representation.NONE || b.isNull(j);
     if (leftNull || rightNull) {
-      return nullSign * Boolean.compare(leftNull, rightNull);
+      return nullSign * Integer.signum(Boolean.compare(leftNull, rightNull));
     }
     return operators.compare(a, checked(a, i), b, checked(b, j), nullSign, nanSign);
   }

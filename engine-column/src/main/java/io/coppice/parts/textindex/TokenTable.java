@@ -73,6 +73,7 @@ final class TokenTable {
    * @param text with eight bytes to spare behind the last token
    * @param tokens three numbers each: where it begins, its size, and its row
    */
+  @SuppressWarnings("ReferenceEquality")
   void add(byte[] text, int[] tokens, int count) {
     long touched = 0;
     for (int i = 0; i < count; i++) {

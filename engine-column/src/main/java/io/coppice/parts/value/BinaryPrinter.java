@@ -351,6 +351,7 @@ public final class BinaryPrinter extends ValuePrinter {
       lastTo = end;
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private void key(byte[] bytes, int from, int end) {
       byte[] key = bytes;
       if (look.is(Json.UNESCAPE_DOTS)) {

@@ -62,10 +62,7 @@ public final class SetMembers {
     return new SetMembers(call, false);
   }
 
-  /**
-   * The {@linkplain ComparisonFunctions#key keys} of the values of {@code type} that equal a
-   * member.
-   */
+  /** The keys of the values of {@code type} that equal a member. */
   public List<Object> keys(Values values, int row, DataType from, DataType type) {
     return holdsNull(values, row) ? List.of() : keys(values, row, from, type, true);
   }

@@ -130,6 +130,7 @@ public final class FunctionRegistry implements Call.Resolver {
   }
 
   /** The names of all functions that can be evaluated, sorted. */
+  @SuppressWarnings("ReferenceEquality")
   public Set<String> names() {
     Set<String> names =
         declarations()

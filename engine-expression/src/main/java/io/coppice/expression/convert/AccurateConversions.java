@@ -155,6 +155,7 @@ public final class AccurateConversions {
   }
 
   /** Converts integers, with NULL for those outside the range. */
+  @SuppressWarnings("ReferenceEquality")
   private static Values integers(Values values, DataType from, DataType to) {
     if (values instanceof Values.Longs numbers && !Types.big(to)) {
       long min = from == PlainType.UINT64 ? 0 : NumberLimits.min(to).longValue();

@@ -40,6 +40,7 @@ public final class Conversions {
    *
    * @param call for the zone and for messages
    */
+  @SuppressWarnings("ReferenceEquality")
   public static Values convert(Values values, DataType from, DataType to, Call call, int rows) {
     DataType source = from.withoutLowCardinality();
     DataType target = to.withoutLowCardinality();

@@ -184,6 +184,7 @@ final class PathTree {
     return key;
   }
 
+  @SuppressWarnings("ReferenceEquality")
   private Member add(Path parent, int from) {
     JsonInput in = context.in;
     context.hold(NODE_BYTES + 2L * (in.at - from));

@@ -68,6 +68,7 @@ public final class TextRows {
     return 0;
   }
 
+  @SuppressWarnings("ReferenceEquality")
   public void setNull() {
     if (nulls == texts.nulls()) {
       nulls = nulls == null ? new boolean[texts.size()] : nulls.clone();

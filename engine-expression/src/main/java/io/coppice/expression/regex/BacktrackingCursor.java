@@ -85,6 +85,7 @@ public final class BacktrackingCursor {
   }
 
   /** Goes to another text. */
+  @SuppressWarnings("ReferenceEquality")
   public void set(byte[] text, int begin, int end) {
     if (bytes != text) { // storing a reference costs more than comparing it
       bytes = text;

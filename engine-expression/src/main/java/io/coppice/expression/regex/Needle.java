@@ -119,6 +119,7 @@ public final class Needle {
   }
 
   /** Where the needle first is in {@code bytes[from, to)}, or -1. */
+  @SuppressWarnings("ReferenceEquality")
   public int find(byte[] bytes, int from, int to) {
     if (bytes != column) {
       return scan(bytes, from, to);

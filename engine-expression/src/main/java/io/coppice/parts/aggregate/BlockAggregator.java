@@ -50,6 +50,7 @@ abstract class BlockAggregator extends Aggregator {
   }
 
   /** The first row of (from, to] that is not of the group of row {@code from}. */
+  @SuppressWarnings("ReferenceEquality")
   static int endOfRun(int[] groups, int from, int to) {
     int differing =
         groups == ALL_OF_ONE ? -1 : Arrays.mismatch(groups, from, to - 1, groups, from + 1, to);

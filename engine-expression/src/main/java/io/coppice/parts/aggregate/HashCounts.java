@@ -102,6 +102,7 @@ final class HashCounts extends Aggregator {
     return true;
   }
 
+  @SuppressWarnings("ReferenceEquality")
   @Override
   void take(List<BatchColumn> columns, int[] groups, int count) {
     if (longs.length < count) {

@@ -138,6 +138,7 @@ public final class StateMerger implements AutoCloseable {
   }
 
   /** Forgets the first groups; the one after them, if any, is the first now. */
+  @SuppressWarnings("ReferenceEquality")
   public void forget(int groups) {
     Aggregator fresh =
         spare != null && spare.clear() ? spare : AggregateFunctions.states(type, allocator);

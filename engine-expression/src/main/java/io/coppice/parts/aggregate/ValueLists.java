@@ -70,6 +70,7 @@ final class ValueLists extends Aggregator {
     }
   }
 
+  @SuppressWarnings("ReferenceEquality")
   private void appendAll(int[] groups, int rows) {
     long[] words = values.words();
     for (int row = groups == ALL_OF_ONE ? (int) Math.max(0, rows - most) : 0; row < rows; row++) {

@@ -333,6 +333,7 @@ public final class ExpressionCompiler {
     return new TypedExpression.Constant(value, type, literal.text());
   }
 
+  @SuppressWarnings("ReferenceEquality")
   private TypedExpression call(FunctionCall call) {
     FunctionRegistry registry = FunctionRegistry.instance();
     String name = FunctionCatalog.canonicalName(call.name());

@@ -97,7 +97,10 @@ class NumberComparisonTest {
               String text = side > 0 ? "x " + sign + " " + constant : constant + " " + sign + " x";
               int[] expected =
                   IntStream.range(0, stored.length)
-                      .filter(row -> holds.test(side * exact(stored[row], type).compareTo(value)))
+                      .filter(
+                          row ->
+                              holds.test(
+                                  side * Integer.signum(exact(stored[row], type).compareTo(value))))
                       .toArray();
               TypedExpression condition = compile(type, text);
               assertThat(condition.filter(batch).stream().toArray()).as(text).isEqualTo(expected);

@@ -116,6 +116,7 @@ class ExpressionCompilerTest {
     }
   }
 
+  @SuppressWarnings("ReferenceEquality")
   @Test
   void everyTypeGoesThroughArrowUnchanged() {
     Map<String, String[]> columns = new LinkedHashMap<>();

@@ -69,7 +69,7 @@ class FloatingTest {
     assertThat(Exponentials.exp(-745.13)).isEqualTo(Double.MIN_VALUE);
     assertThat(Exponentials.exp(-745.14)).isEqualTo(0);
     assertThat(Exponentials.exp10(308)).isEqualTo(1e308);
-    assertThat(Exponentials.exp10(-323)).isEqualTo(1e-323);
+    assertThat(Exponentials.exp10(-323)).isEqualTo(9.9E-324);
     assertThat(Exponentials.exp10(-324)).isEqualTo(0);
     assertThat(Exponentials.cosh(-711)).isInfinite();
     assertThat(Exponentials.sinh(-711)).isEqualTo(Double.NEGATIVE_INFINITY);

@@ -547,6 +547,7 @@ final class CreateTableBuilder {
   }
 
   /** {@code a DESC}, {@code (a, b DESC)} and {@code tuple(a, b DESC)}, or any expression. */
+  @SuppressWarnings("ReferenceEquality")
   CreateTable.SortingKey sortingKey(ClickHouseParser.DirectionContext node) {
     List<ClickHouseParser.DirectionContext> elements = elementsOf(node);
     if (elements.stream().anyMatch(e -> e.DESC() != null || e.ASC() != null)) {

@@ -58,11 +58,10 @@ final class PredictionCache {
     return new ParserATNSimulator(owner, GRAMMAR, decisions, contexts) {
       private long addedBytes;
 
-      /**
-       * ANTLR tests a predicate only after it has chosen an alternative. If that one fails, it
-       * blames the first token, although another alternative may read further. With the full
-       * context, it tests the predicates first.
-       */
+      // ANTLR tests a predicate only after it has chosen an alternative. If that one fails, it
+      // blames the first token, although another alternative may read further. With the full
+      // context, it tests the predicates first.
+      @SuppressWarnings("ReferenceEquality")
       @Override
       public int adaptivePredict(TokenStream tokens, int decision, ParserRuleContext outer) {
         int first = tokens.index();

@@ -237,6 +237,7 @@ public final class QueryTables {
    *
    * @param lacks whether a table is known to have no column of a name
    */
+  @SuppressWarnings("ReferenceEquality")
   Query.Body following(
       UnaryOperator<TableName> to, Predicate<String> needed, BiPredicate<TableName, String> lacks) {
     Set<TableName> tables = all();
@@ -469,6 +470,7 @@ public final class QueryTables {
   }
 
   /** The SELECT around a node, or else the whole query. */
+  @SuppressWarnings("ReferenceEquality")
   private ParserRuleContext select(ParserRuleContext node) {
     ParserRuleContext around = node.getParent();
     while (around != root && !(around instanceof ClickHouseParser.SelectContext)) {
@@ -505,6 +507,7 @@ public final class QueryTables {
         .or(() -> source(qualifier, column));
   }
 
+  @SuppressWarnings("ReferenceEquality")
   private Optional<ClickHouseParser.SourceContext> nearest(
       ParserRuleContext place, Predicate<ClickHouseParser.SourceContext> wanted) {
     ParserRuleContext select = select(place);
@@ -579,6 +582,7 @@ public final class QueryTables {
   }
 
   /** Whether a name is all of the right side of IN, but for brackets and an alias. */
+  @SuppressWarnings("ReferenceEquality")
   private static boolean followsIn(ParserRuleContext name) {
     ParserRuleContext node = name;
     while (node.getParent() != null) {

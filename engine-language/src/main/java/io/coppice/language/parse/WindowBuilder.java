@@ -87,6 +87,7 @@ final class WindowBuilder {
             () -> SyntaxErrors.error(node.getStop(), "CURRENT ROW, GROUP, TIES or NO OTHERS"));
   }
 
+  @SuppressWarnings("ReferenceEquality")
   private Window.Bound bound(ClickHouseParser.FrameBoundContext node) {
     String first = node.getStart() == node.value().getStop() ? node.getStart().getText() : "";
     String side = node.ID().getText().toUpperCase(Locale.ROOT);

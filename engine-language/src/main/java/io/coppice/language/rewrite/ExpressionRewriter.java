@@ -45,6 +45,7 @@ public final class ExpressionRewriter {
    * An expression with each child changed. It ignores scopes, so a change that looks names up or
    * adds some needs {@link #replace} or {@link #withScopedChildren}.
    */
+  @SuppressWarnings("ReferenceEquality")
   public static Expression withChildren(Expression expression, UnaryOperator<Expression> change) {
     if (expression instanceof Expression.Over over) {
       return over.withChildren(change);
@@ -75,6 +76,7 @@ public final class ExpressionRewriter {
    * As {@link #withChildren}, with the scope of a lambda. The change sees placeholders for its
    * parameters, which equal no other name. A parameter that would capture a name is renamed.
    */
+  @SuppressWarnings("ReferenceEquality")
   public static Expression withScopedChildren(
       Expression expression, UnaryOperator<Expression> change) {
     if (!(expression instanceof Lambda lambda)) {

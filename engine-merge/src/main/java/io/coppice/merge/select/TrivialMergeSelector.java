@@ -31,7 +31,7 @@ public final class TrivialMergeSelector implements MergeSelector {
         IntStream.range(0, ranges.size())
             .filter(i -> ranges.get(i).count() >= PARTS_AT_ONCE)
             .boxed()
-            .sorted(Comparator.comparing(i -> -ranges.get(i).count()))
+            .sorted(Comparator.comparingInt(i -> -ranges.get(i).count()))
             .mapToInt(i -> i)
             .toArray();
     TakenParts taken = new TakenParts();

@@ -1,5 +1,6 @@
 package io.coppice.parts.arrow;
 
+import com.google.errorprone.annotations.FormatMethod;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import java.util.ArrayList;
@@ -112,6 +113,7 @@ public record ArrowArray(
   }
 
   /** The error for buffers that contradict each other. */
+  @FormatMethod
   EngineException invalid(String format, Object... arguments) {
     return EngineException.of(
         ErrorCode.INCORRECT_DATA,

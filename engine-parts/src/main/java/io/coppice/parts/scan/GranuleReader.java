@@ -630,6 +630,7 @@ final class GranuleReader implements AutoCloseable {
   }
 
   /** The granules that hold selected rows, and the numbers of those rows among them. */
+  @SuppressWarnings("ReferenceEquality")
   private int[] narrow(Task task, int count, List<GranuleRange> surviving) {
     int[] moved = selected;
     int next = 0;

@@ -155,7 +155,7 @@ final class IndexConditions {
       // leave out the others needn't see.
       indexes.sort(
           Comparator.<IndexUse, Boolean>comparing(use -> !minMax(use))
-              .thenComparing(use -> -use.declared().granularity()));
+              .thenComparingInt(use -> -use.declared().granularity()));
       for (Predicate required :
           condition instanceof Predicate.And ? condition.operands() : List.of(condition)) {
         List<Predicate> sides = required.operands();

@@ -1065,6 +1065,7 @@ public final class LoadedPart {
     return failed("text index " + index, why);
   }
 
+  @SuppressWarnings("ReferenceEquality")
   private EngineException failed(String what, EngineException why) {
     if (why.code().kind() == ErrorCode.Kind.CORRUPTION) {
       suspicion.run();

@@ -38,7 +38,8 @@ public final class DroppedParts {
 
   private final String file;
   private final TreeSet<PartName> parts =
-      new TreeSet<>(Comparator.comparing(PartName::partition).thenComparing(PartName::minBlock));
+      new TreeSet<>(
+          Comparator.comparing(PartName::partition).thenComparingLong(PartName::minBlock));
 
   private DroppedParts(String file, Collection<PartName> listed) {
     this.file = file;

@@ -91,6 +91,7 @@ public final class BlockReader implements AutoCloseable {
   }
 
   /** The next rows, never none; empty at the end of the input, which ends a block too. */
+  @SuppressWarnings("ReferenceEquality")
   public Optional<Piece> next() throws IOException {
     if (batch.isEmpty()) {
       batch = reader.next();

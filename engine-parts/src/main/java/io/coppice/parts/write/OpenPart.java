@@ -234,7 +234,7 @@ final class OpenPart implements AutoCloseable {
       if (names.contains(name)
           && (open.get(i).alone() || names.containsAll(sameNested(name)))
           && discarded.size() < definitions.size() - 1) {
-        openColumns.remove(i);
+        openColumns.remove(/* index */ i);
         open.remove(i).discard();
         discarded.add(name);
       }

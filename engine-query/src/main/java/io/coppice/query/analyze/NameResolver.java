@@ -147,6 +147,7 @@ public final class NameResolver {
   }
 
   /** A column with its table's alias in place of that table's name, if FROM has the table once. */
+  @SuppressWarnings("ReferenceEquality")
   private Optional<Identifier> byAlias(Identifier identifier) {
     List<String> parts = new ArrayList<>(identifier.parts());
     String first = parts.get(0);
@@ -681,6 +682,7 @@ public final class NameResolver {
   }
 
   /** A resolved call, or the comparisons that it stands for if it is an IN with columns. */
+  @SuppressWarnings("ReferenceEquality")
   private Expression membership(FunctionCall written, Expression resolved) {
     if (!Memberships.isIn(written) || written.arguments().size() != 2) {
       return resolved;

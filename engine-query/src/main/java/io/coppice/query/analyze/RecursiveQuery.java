@@ -110,6 +110,7 @@ final class RecursiveQuery {
   }
 
   /** In the first operand the query's name still means a table, or an outer query. */
+  @SuppressWarnings("ReferenceEquality")
   private PlanNode analyze(Query.Body operand, Supplier<Rows> before, Analysis analysis)
       throws IOException {
     return (operand == union.operands().get(0) ? planner : over(before)).analyze(operand, analysis);

@@ -513,6 +513,7 @@ public final class Subqueries implements AutoCloseable {
   }
 
   /** The name that EXPLAIN prints for the set of a query. */
+  @SuppressWarnings("ReferenceEquality")
   Optional<String> setName(Expression set) {
     for (int i = 0; i < sets.size(); i++) {
       if (sets.get(i) == set) {

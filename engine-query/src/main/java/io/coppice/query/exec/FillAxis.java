@@ -110,7 +110,7 @@ public record FillAxis(
   /** Whether a value comes before another. NaN comes before nothing. */
   public boolean before(Number a, Number b) {
     return a instanceof BigInteger whole
-        ? whole.compareTo((BigInteger) b) * direction < 0
+        ? Integer.signum(whole.compareTo((BigInteger) b)) * direction < 0
         : direction * a.doubleValue() < direction * b.doubleValue();
   }
 

@@ -446,7 +446,7 @@ final class KeyColumn implements MultiKeySort.Key {
     boolean absent = nulls != null && nulls[a];
     boolean otherAbsent = other.nulls != null && other.nulls[b];
     if (absent || otherAbsent) {
-      return Boolean.compare(absent, otherAbsent) * Long.signum(nullWord);
+      return Integer.signum(Boolean.compare(absent, otherAbsent)) * Long.signum(nullWord);
     }
     return switch (kind) {
       case INTEGER -> Long.compare(numbers.get(a) ^ flip, other.numbers.get(b) ^ flip);

@@ -19,6 +19,7 @@ final class LimitCount {
   private final List<Supplier<OptionalLong>> counts = new ArrayList<>();
 
   /** Chooses the steps of a plan that count. */
+  @SuppressWarnings("ReferenceEquality")
   void of(PlanNode plan) {
     PlanNode node = plan;
     while (node instanceof PlanNode.Unary unary && !(node instanceof PlanNode.Limit)) {

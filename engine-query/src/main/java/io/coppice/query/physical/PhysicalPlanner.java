@@ -166,6 +166,7 @@ public final class PhysicalPlanner {
    * The row of totals of a node. It is computed on as the other rows are, but nothing filters it.
    * An aggregation ends it. A join puts those of its sides together, whatever their keys are.
    */
+  @SuppressWarnings("ReferenceEquality")
   private Optional<Rows> totals(PlanNode node) throws IOException {
     if (totalledSources.containsKey(node)) {
       return totalledSources.get(node).totals();

@@ -97,6 +97,7 @@ public final class StatementResolver {
   }
 
   /** Writes SQL functions out, and gives the names of dictionaries their database. */
+  @SuppressWarnings("ReferenceEquality")
   private static Statement withObjectsResolved(Context context, Statement statement) {
     Statement local = statement instanceof OnCluster on ? on.statement() : statement;
     if (!WITH_EXPRESSIONS.contains(local.getClass())) {

@@ -72,7 +72,7 @@ final class ReplicaChoice {
     }
     ordered.sort(
         Comparator.comparing((Cluster.Replica one) -> !isRead(one))
-            .thenComparing(Cluster.Replica::priority));
+            .thenComparingLong(Cluster.Replica::priority));
     return ordered;
   }
 
@@ -150,7 +150,7 @@ final class ReplicaChoice {
   }
 
   private Optional<Chosen> leastStale(List<Stale> stale, LocalShard local) {
-    stale.sort(Comparator.comparing(Stale::delaySeconds));
+    stale.sort(Comparator.comparingLong(Stale::delaySeconds));
     for (Stale one : stale) {
       if (!settings.get(ClusterKeys.FALLBACK_TO_STALE_REPLICAS_FOR_DISTRIBUTED_QUERIES)) {
         verdict = ErrorCode.ALL_REPLICAS_ARE_STALE;

@@ -147,13 +147,13 @@ public final class ShardFunctions {
         : Optional.empty();
   }
 
-  /** Does not quote the call, which may hold a password. */
   /** Whether an argument is made of strings alone, as a parameter is. A sharding key is not. */
   private static boolean isText(Expression argument) {
     return Expressions.any(argument, Literal.StringLiteral.class::isInstance)
         && !Expressions.any(argument, Expression.Identifier.class::isInstance);
   }
 
+  /** Does not quote the call, which may hold a password. */
   private EngineException wrongArguments() {
     return EngineException.of(
         ErrorCode.NUMBER_OF_ARGUMENTS_DOESNT_MATCH,

@@ -203,6 +203,7 @@ public final class ShardPruning {
   /**
    * The one value that a key column has if it equals a constant; nothing if that is not certain.
    */
+  @SuppressWarnings("ReferenceEquality")
   private Map<String, Expression> equal(Expression side, Expression constant) {
     if (!(side instanceof Identifier column)
         || !keyColumns.contains(column.name())

@@ -153,6 +153,7 @@ class UnsyncedPartsTest {
   }
 
   /** Refuses only in projections, so that other files are synced before. */
+  @SuppressWarnings("ReferenceEquality")
   private static Disk refusingSyncs(Disk disk, Exception refusal) {
     return (Disk)
         Proxy.newProxyInstance(

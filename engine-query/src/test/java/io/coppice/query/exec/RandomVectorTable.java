@@ -129,7 +129,7 @@ final class RandomVectorTable {
     RandomColumn column = columns.get(place);
     String where = someRows();
     String other = "id + " + (1 + random.nextInt(20_000));
-    switch (changes.remove(0)) {
+    switch (changes.remove(/* index */ 0)) {
       case 0:
         exists = "(" + exists + ") AND NOT " + where;
         return List.of(

@@ -134,7 +134,7 @@ class InsertBlocksPeerTest {
 
   private List<String> ours() {
     return engine.table(TableName.of("t")).parts().stream()
-        .sorted(Comparator.comparing(part -> part.name().minBlock()))
+        .sorted(Comparator.comparingLong(part -> part.name().minBlock()))
         .map(part -> part.name().text() + "\t" + part.rows())
         .toList();
   }

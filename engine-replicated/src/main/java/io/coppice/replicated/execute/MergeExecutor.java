@@ -287,10 +287,8 @@ final class MergeExecutor {
         return schema.between(ofParts, ofTable);
       }
 
-      /**
-       * A TTL that was set after a mutation must not judge the rows before it. A former definition
-       * may have such a TTL too. Nor must a merge whose slow planner has missed the mutation.
-       */
+      // A TTL that was set after a mutation must not judge the rows before it. A former definition
+      // may have such a TTL too. Nor must a merge whose slow planner has missed the mutation.
       @Override
       public boolean leavesTtl(Predicate<MutationEntry> changesExpiry) {
         return tenure.log().mutations().entries().entrySet().stream()
@@ -302,10 +300,8 @@ final class MergeExecutor {
                         || alteredAfter(one.getKey()));
       }
 
-      /**
-       * The time of the first such mutation. One that comes after the entry has a later time, so
-       * replicas that know of it write the same bytes as those that do not.
-       */
+      // The time of the first such mutation. One that comes after the entry has a later time, so
+      // replicas that know of it write the same bytes as those that do not.
       @Override
       public long dueBySeconds(Predicate<MutationEntry> changesExpiry) {
         return tenure.log().mutations().pending(result).values().stream()

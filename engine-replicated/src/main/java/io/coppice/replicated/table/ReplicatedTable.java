@@ -694,7 +694,7 @@ public final class ReplicatedTable {
         peers.stream()
             .max(
                 Comparator.comparingLong(Peer::logPointer)
-                    .thenComparing(peer -> -session.children(peer.paths().queue()).size()))
+                    .thenComparingInt(peer -> -session.children(peer.paths().queue()).size()))
             .orElseThrow(
                 () ->
                     replica.error(

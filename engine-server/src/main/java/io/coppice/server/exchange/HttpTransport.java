@@ -31,7 +31,7 @@ import org.apache.hc.client5.http.DnsResolver;
 import org.apache.hc.client5.http.SystemDefaultDnsResolver;
 import org.apache.hc.client5.http.classic.methods.HttpGet;
 import org.apache.hc.client5.http.config.RequestConfig;
-import org.apache.hc.client5.http.impl.DefaultHttpRequestRetryStrategy;
+import org.apache.hc.client5.http.impl.DefaultRequestRetryStrategy;
 import org.apache.hc.client5.http.impl.classic.CloseableHttpClient;
 import org.apache.hc.client5.http.impl.classic.HttpClients;
 import org.apache.hc.client5.http.impl.io.ManagedHttpClientConnectionFactory;
@@ -39,6 +39,7 @@ import org.apache.hc.client5.http.impl.io.PoolingHttpClientConnectionManagerBuil
 import org.apache.hc.client5.http.ssl.DefaultClientTlsStrategy;
 import org.apache.hc.core5.http.ClassicHttpResponse;
 import org.apache.hc.core5.http.HttpHost;
+import org.apache.hc.core5.http.HttpResponse;
 import org.apache.hc.core5.http.HttpStatus;
 import org.apache.hc.core5.http.MessageConstraintException;
 import org.apache.hc.core5.http.config.Http1Config;
@@ -105,6 +106,7 @@ public final class HttpTransport implements PartTransport, AutoCloseable {
     client = client(settings, names);
   }
 
+  @SuppressWarnings("deprecation") // evictExpiredConnections would keep idle sockets for a minute
   private static CloseableHttpClient client(ExchangeSettings settings, DnsResolver names) {
     PoolingHttpClientConnectionManagerBuilder connections =
         PoolingHttpClientConnectionManagerBuilder.create()
@@ -124,7 +126,7 @@ public final class HttpTransport implements PartTransport, AutoCloseable {
         .ifPresent(tls -> connections.setTlsSocketStrategy(new DefaultClientTlsStrategy(tls)));
     return HttpClients.custom()
         .setConnectionManager(connections.build())
-        .setRetryStrategy(new OnceMoreIfHungUp())
+        .setRequestRetryStrategy(new OnceMoreIfHungUp())
         .setKeepAliveStrategy((response, context) -> KEEP_ALIVE)
         .evictIdleConnections(KEEP_ALIVE)
         .disableRedirectHandling()
@@ -136,16 +138,21 @@ public final class HttpTransport implements PartTransport, AutoCloseable {
   }
 
   /** A peer may have closed a connection that was kept. All else is tried again by the queue. */
-  private static final class OnceMoreIfHungUp extends DefaultHttpRequestRetryStrategy {
+  private static final class OnceMoreIfHungUp extends DefaultRequestRetryStrategy {
     OnceMoreIfHungUp() {
-      super(
-          1,
-          TimeValue.ZERO_MILLISECONDS,
-          List.of(
-              InterruptedIOException.class,
-              ConnectException.class,
-              MessageConstraintException.class),
-          List.of());
+      super(1, TimeValue.ZERO_MILLISECONDS);
+    }
+
+    @Override
+    protected boolean isRetriable(Exception e) {
+      return !(e instanceof InterruptedIOException
+          || e instanceof ConnectException
+          || e instanceof MessageConstraintException);
+    }
+
+    @Override
+    protected boolean isRecoverable(HttpResponse response) {
+      return false;
     }
   }
 

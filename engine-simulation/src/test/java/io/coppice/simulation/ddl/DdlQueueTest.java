@@ -667,7 +667,7 @@ class DdlQueueTest {
             cluster.world.keeper().paths().stream()
                 .filter(path -> path.matches(".*/shards/a.*/coppice_v1_\\d.*"))
                 .sorted(
-                    Comparator.comparing(
+                    Comparator.comparingLong(
                         path -> cluster.world.keeper().get(path).orElseThrow().createdZxid()))
                 .map(path -> path.replaceAll(".*coppice_v1_(\\d).*", "$1"))
                 .distinct())

@@ -74,7 +74,7 @@ public record Entity(
         clauses.stream()
             .filter(clause -> !IMPLIED.contains(clause))
             .sorted(
-                Comparator.comparing((Clause clause) -> ORDER.indexOf(clause.getClass()))
+                Comparator.comparingInt((Clause clause) -> ORDER.indexOf(clause.getClass()))
                     .thenComparing(
                         clause -> clause instanceof Clause.Limits limits ? limits.seconds() : 0L))
             .toList();

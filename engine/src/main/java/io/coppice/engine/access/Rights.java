@@ -307,7 +307,7 @@ public final class Rights {
           .sort(
               Comparator.comparing((Entry one) -> !one.revoke())
                   .thenComparing(Entry::option)
-                  .thenComparing(one -> Privilege.all().indexOf(one.right().privilege())));
+                  .thenComparingInt(one -> Privilege.all().indexOf(one.right().privilege())));
     }
   }
 

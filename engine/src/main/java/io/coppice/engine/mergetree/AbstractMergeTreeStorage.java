@@ -116,8 +116,11 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
   private final InsertPipeline inserts;
   private final TableUpdates updates;
   private final RemovalMark removals;
+
+  @SuppressWarnings("this-escape") // the facade only keeps the reference
   private final Table facade = new Table(this);
 
+  @SuppressWarnings("this-escape") // the callbacks run only after start()
   public AbstractMergeTreeStorage(TableState table, StorageContext context) {
     this.table = table;
     this.context = context;

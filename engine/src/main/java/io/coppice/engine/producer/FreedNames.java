@@ -108,7 +108,9 @@ public final class FreedNames {
     }
     return found.stream()
         .filter(this::isValid)
-        .max(Comparator.comparingLong(Stored::millis).thenComparing(one -> one.positions.sum()))
+        .max(
+            Comparator.comparingLong(Stored::millis)
+                .thenComparingDouble(one -> one.positions.sum()))
         .map(Stored::positions);
   }
 

@@ -15,6 +15,7 @@ public final class RecordHandles {
   private RecordHandles() {}
 
   /** Makes those handles remember a class of the JDK instead. */
+  @SuppressWarnings("ReferenceEquality")
   public static void forgetLastTypes() {
     if (Runtime.version().feature() > 17
         || RecordHandles.class.getClassLoader() == ClassLoader.getSystemClassLoader()) {

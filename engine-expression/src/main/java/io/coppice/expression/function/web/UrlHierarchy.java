@@ -90,7 +90,7 @@ public final class UrlHierarchy {
     for (int at = from; at < to; at++) {
       hash = 31 * hash + url[at];
     }
-    int slot = hash * 0x9E3779B9 >>> -SLOT_BITS;
+    int slot = hash * 0x9E3779B9 >>> (Integer.SIZE - SLOT_BITS);
     Labels known = RECENT.getPlain(slot);
     if (known == null || !Arrays.equals(known.bytes, 0, known.bytes.length, url, from, to)) {
       known = new Labels(Arrays.copyOfRange(url, from, to));
