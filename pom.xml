@@ -63,7 +63,7 @@
     <zookeeper.version>3.10.0</zookeeper.version>
     <!-- ZooKeeper is built with Netty 4.1. -->
     <netty.version>4.1.142.Final</netty.version>
-    <calcite.version>1.43.0</calcite.version>
+    <calcite.version>1.42.0</calcite.version>
     <!-- The one that Calcite was built with; PushdownTest checks it. -->
     <janino.version>3.1.12</janino.version>
     <curator.version>5.9.0</curator.version>
@@ -420,10 +420,6 @@
             <groupId>ch.qos.logback</groupId>
             <artifactId>*</artifactId>
           </exclusion>
-          <exclusion>
-            <groupId>io.netty</groupId>
-            <artifactId>netty-tcnative-boringssl-static</artifactId>
-          </exclusion>
         </exclusions>
       </dependency>
       <dependency>
@@ -469,6 +465,11 @@
       <dependency>
         <groupId>io.netty</groupId>
         <artifactId>netty-transport</artifactId>
+        <version>${netty.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.netty</groupId>
+        <artifactId>netty-transport-classes-epoll</artifactId>
         <version>${netty.version}</version>
       </dependency>
       <dependency>
@@ -584,7 +585,7 @@
       <dependency>
         <groupId>org.apache.calcite.avatica</groupId>
         <artifactId>avatica-core</artifactId>
-        <version>1.30.0</version>
+        <version>1.29.0</version>
       </dependency>
       <dependency>
         <groupId>org.apache.kafka</groupId>
@@ -604,7 +605,7 @@
       <dependency>
         <groupId>org.duckdb</groupId>
         <artifactId>duckdb_jdbc</artifactId>
-        <version>2.0.1.0</version>
+        <version>2.0.0.1</version>
       </dependency>
       <dependency>
         <groupId>org.openjdk.jmh</groupId>

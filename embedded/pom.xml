@@ -26,6 +26,10 @@
           <artifactId>*</artifactId>
         </exclusion>
         <exclusion>
+          <groupId>io.netty</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+        <exclusion>
           <groupId>io.dropwizard.metrics</groupId>
           <artifactId>*</artifactId>
         </exclusion>

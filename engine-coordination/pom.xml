@@ -32,6 +32,17 @@
       <groupId>org.apache.zookeeper</groupId>
       <artifactId>zookeeper-jute</artifactId>
     </dependency>
+    <!-- ZooKeeper's client needs these two for TLS. -->
+    <dependency>
+      <groupId>io.netty</groupId>
+      <artifactId>netty-handler</artifactId>
+      <scope>runtime</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.netty</groupId>
+      <artifactId>netty-transport-classes-epoll</artifactId>
+      <scope>runtime</scope>
+    </dependency>
     <!-- These two are for the server of EmbeddedZooKeeper; a client can exclude them. -->
     <dependency>
       <groupId>io.dropwizard.metrics</groupId>

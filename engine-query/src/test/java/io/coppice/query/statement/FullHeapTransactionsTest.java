@@ -24,8 +24,13 @@ import org.junit.jupiter.api.Test;
 
 /** Transactions in a heap that stays full while they handle the error. */
 class FullHeapTransactionsTest {
+  /** With the overhead limit, G1 of Java 25 throws once more after the host has freed the heap. */
   private static final List<String> FLAGS =
-      List.of("-XX:-ExitOnOutOfMemoryError", "-XX:+UseG1GC", "-XX:TieredStopAtLevel=1");
+      List.of(
+          "-XX:-ExitOnOutOfMemoryError",
+          "-XX:-UseGCOverheadLimit",
+          "-XX:+UseG1GC",
+          "-XX:TieredStopAtLevel=1");
 
   private static Engine open(FaultyDisk disk) {
     return Engine.open(EngineConfig.on(disk).withBackgroundThreads(0).withThreads(1));
