@@ -82,7 +82,9 @@
     <test.pages/>
     <test.flags/>
     <test.tmpdir>${java.io.tmpdir}</test.tmpdir>
-    <test.options>${jvm.flags} -ea:io.coppice... ${test.heap} -XX:+UseSerialGC -XX:ReservedCodeCacheSize=240m ${test.pages} ${test.flags} "-Djava.io.tmpdir=${test.tmpdir}" -Dfile.encoding=UTF-8</test.options>
+    <!-- Tests block in CompletableFuture's default pool. On two cores, Java 25 gives that one thread. -->
+    <test.pool>-Djava.util.concurrent.ForkJoinPool.common.parallelism=16</test.pool>
+    <test.options>${jvm.flags} ${test.pool} -ea:io.coppice... ${test.heap} -XX:+UseSerialGC -XX:ReservedCodeCacheSize=240m ${test.pages} ${test.flags} "-Djava.io.tmpdir=${test.tmpdir}" -Dfile.encoding=UTF-8</test.options>
     <test.groups/>
     <test.excludedGroups>extended,slow,peer,hunt</test.excludedGroups>
     <coppice.sweep>quick</coppice.sweep>

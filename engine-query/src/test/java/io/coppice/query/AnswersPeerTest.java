@@ -39,6 +39,10 @@ class AnswersPeerTest {
   private static final DateTimeFormatter TEXT = DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss");
   private static final int ZONES = 40;
 
+  /** 26.7 has the time zone database 2025a. Java 25 has 2026a, with other rules for these zones. */
+  private static final String REVISED_ZONES =
+      ".*/(Coyhaique|Ensenada|Santa_Isabel|Tijuana|BajaNorte|Tehran|Chisinau|Tiraspol)";
+
   /** A statement that differs on purpose, after its reason and the last line of our answer. */
   private static final Pattern KNOWN =
       Pattern.compile("-- unlike 26.7: .+\n-- ours: (?<ours>.+)\n(?<sql>(?s:.+))");
@@ -78,6 +82,7 @@ class AnswersPeerTest {
         ZoneId.getAvailableZoneIds().stream()
             .filter(zone -> zone.contains("/"))
             .filter(zone -> !zone.startsWith("Etc/") && !zone.startsWith("SystemV/"))
+            .filter(zone -> !zone.matches(REVISED_ZONES))
             .sorted()
             .toList();
     List<String> statements = new ArrayList<>();

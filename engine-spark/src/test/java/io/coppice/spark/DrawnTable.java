@@ -72,7 +72,10 @@ record DrawnTable(List<DrawnColumn> columns, boolean finalRows, List<String> scr
                         + columns.get(i).type().text())
             .collect(Collectors.joining("", " (id Int32, k Int32, sign Int8, n UInt32", ")"));
     boolean keyed =
-        columns.get(0).type().bare().structure() == TypeStructure.SCALAR && random.nextBoolean();
+        columns.get(0).type().bare().structure() == TypeStructure.SCALAR
+            && random.nextBoolean()
+            && !(columns.get(0).type()
+                instanceof DataType.SimpleAggregateType); // no key may have it
     table.run(
         engine,
         "CREATE TABLE t"
