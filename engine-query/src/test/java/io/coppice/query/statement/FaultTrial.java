@@ -158,6 +158,12 @@ final class FaultTrial {
           throw new AssertionError(sql, failure.get());
         }
       }
+      // A mutation that stopped merges have held back would run in the middle of a trial.
+      if (mayBeRefused
+          && !machine.sql("SELECT 1 FROM system.mutations WHERE NOT is_done").isBlank()) {
+        machine.sql("SYSTEM START MERGES");
+        machine.engine.runBackgroundWork();
+      }
     }
     return site;
   }
