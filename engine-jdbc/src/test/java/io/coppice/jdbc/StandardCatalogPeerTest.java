@@ -81,6 +81,8 @@ class StandardCatalogPeerTest extends CatalogWalk {
           if (!rounded(found).equals(rounded(expected))
               && !UNREADABLE.matcher(query).find()
               && !found.contains("Intermediate result overflow") // its gcd of the largest BIGINT
+              && !found.contains("Division by the most negative number") // it refuses that mod
+              && !isLastDayOfItsCalendar(query, expected, found)
               && !(expected.equals("(NULL)") && found.contains("'error "))) {
             differences.add("%s%n  Coppice %s%n  ClickHouse %s".formatted(query, expected, found));
           }
@@ -88,6 +90,13 @@ class StandardCatalogPeerTest extends CatalogWalk {
       }
     }
     return differences;
+  }
+
+  /** 26.7 takes 2299-12-31 for the 364th day of that year. */
+  private static boolean isLastDayOfItsCalendar(String query, String expected, String found) {
+    return query.matches("(?i).*(dayofyear|doy).*(date_6|2299-12-31).*")
+        && expected.equals("(365)")
+        && found.equals("(364)");
   }
 
   /** A text with 10 digits of each fraction, and one sign for all bytes that are no UTF-8. */
