@@ -257,13 +257,14 @@ public final class DdlStatements {
   }
 
   /**
-   * The commands from the first that brings, takes or copies rows after a change of their values.
-   * They run as a statement of their own, because commands about parts otherwise run first.
+   * The commands from the first {@linkplain #isOrderedPartCommand command about parts} that follows
+   * a change of values. They run as a statement of their own, because commands about parts
+   * otherwise run first.
    */
   public static List<Alter.Command> afterMutation(List<Alter.Command> commands) {
     return commands.stream()
         .skip(firstMutation(commands))
-        .dropWhile(one -> !carriesRows(one))
+        .dropWhile(one -> !isOrderedPartCommand(one))
         .toList();
   }
 
@@ -519,15 +520,15 @@ public final class DdlStatements {
     return numbered;
   }
 
-  /** Whether a command brings, takes or copies the rows of parts. */
+  /**
+   * Whether a command is about parts, and must not run before the commands ahead of it. Only a move
+   * between disks may, because it changes no row.
+   */
   @Internal
-  public static boolean carriesRows(Alter.Command command) {
-    return command instanceof Alter.AttachPartition
-        || command instanceof Alter.ReplacePartition
-        || command instanceof Alter.DetachPartition
-        || command instanceof Alter.MovePartitionToTable
-        || command instanceof Alter.MovePartitionToShard
-        || command instanceof Alter.FreezePartition;
+  public static boolean isOrderedPartCommand(Alter.Command command) {
+    return command instanceof Alter.MovePartitionToShard
+        || (ON_PARTS.contains(command.getClass())
+            && !(command instanceof Alter.MovePartitionToDisk));
   }
 
   private static List<List<Alter.Command>> groups(
@@ -546,7 +547,7 @@ public final class DdlStatements {
                 + " has the rows");
       }
       if (ON_PARTS.contains(command.getClass())) {
-        if (carriesRows(command) && !definition.isEmpty()) {
+        if (isOrderedPartCommand(command) && !definition.isEmpty()) {
           break;
         }
         groups.add(List.of(command));

@@ -138,6 +138,35 @@ class CommandOrderTest {
     }
   }
 
+  /** The partition was dropped first, whatever became of the commands ahead of it. */
+  @ParameterizedTest
+  @ValueSource(strings = {"MergeTree", DdlWorld.REPLICATED})
+  void aRefusedCommandStopsALaterDrop(String engine) {
+    try (DdlWorld grid = new DdlWorld(1)) {
+      grid.sql(
+          grid.a,
+          "CREATE TABLE t ON CLUSTER grid %s ENGINE = %s PARTITION BY k ORDER BY k"
+              .formatted(COLUMNS, engine),
+          "INSERT INTO t VALUES (1, 1, 7), (2, 300, 8)");
+      for (String route : List.of("", "ON CLUSTER grid")) {
+        for (String refused :
+            List.of("DROP COLUMN w", "UPDATE k = 3 WHERE 1", "MODIFY COLUMN x Int8")) {
+          String alter = "ALTER TABLE t %s %s, DROP PARTITION 1".formatted(route, refused);
+          assertThatThrownBy(() -> grid.sql(grid.a, alter)).isInstanceOf(EngineException.class);
+          grid.drain();
+          assertThat(grid.sql(grid.a, "SELECT k FROM t ORDER BY k"))
+              .as(alter)
+              .containsExactly("1", "2");
+        }
+      }
+      grid.sql(
+          grid.a,
+          "ALTER TABLE t ON CLUSTER grid ADD COLUMN y Int8, UPDATE y = 4 WHERE 1, DROP PARTITION 1");
+      grid.finishMutations();
+      assertThat(grid.sql(grid.a, "SELECT k, y FROM t")).containsExactly("2\t4");
+    }
+  }
+
   @Test
   void onClusterAPartIsAttachedUnderTheDefinitionOfItsTurn() {
     try (DdlWorld grid = new DdlWorld(1)) {

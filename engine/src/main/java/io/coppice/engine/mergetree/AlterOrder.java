@@ -38,7 +38,7 @@ record AlterOrder(
       if (DdlStatements.followsRename(commands.subList(0, i), commands.get(i))
           || mustWait(i)
           || followsTtl(i)
-          || (DdlStatements.carriesRows(commands.get(i)) && !ofDefinition(i).isEmpty())) {
+          || (DdlStatements.isOrderedPartCommand(commands.get(i)) && !ofDefinition(i).isEmpty())) {
         return i;
       }
     }
