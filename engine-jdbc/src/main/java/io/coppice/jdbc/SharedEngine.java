@@ -64,7 +64,7 @@ final class SharedEngine {
       // New connections would keep a pool from ever closing it.
       throw EngineException.of(
           ErrorCode.ABORTED,
-          "%s; close all its connections first",
+          "%s; close all its connections, and then connect again",
           engine.breakage().orElse("the engine is broken"));
     } else if (!url.applyTo(engine.config()).equals(engine.config())
         || (url.heapBytes().isPresent() && !url.heapBytes().equals(heapBytes))

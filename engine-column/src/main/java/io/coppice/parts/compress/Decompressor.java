@@ -106,7 +106,7 @@ public final class Decompressor implements AutoCloseable {
         if (out.sizeBytes() + header.uncompressedSizeBytes() > limitBytes) {
           throw EngineException.of(
               ErrorCode.TOO_LARGE_SIZE_COMPRESSED,
-              "%s: the data up to offset %s decompresses to more than the limit of %s bytes for such a file; unless the file is that large, it is damaged and must be restored",
+              "%s is probably damaged: its data up to offset %s decompresses to more than the limit of %s bytes for this kind of file; restore the file from a backup or a replica",
               file,
               offset,
               limitBytes);

@@ -171,7 +171,7 @@ public final class Snapshots {
     if (!Key.of(snapshot).equals(expected)) {
       throw EngineException.of(
           ErrorCode.CORRUPTED_DATA,
-          "the snapshot %s is damaged or was renamed: it holds %s, expected %s",
+          "the snapshot %s is damaged or was renamed: it holds %s, expected %s; restore its name or its contents, or replace this member of the ensemble",
           disk.describe(path),
           Key.of(snapshot),
           expected);

@@ -448,9 +448,9 @@ public final class FormatKeys {
       KEYS.count(
           "input_format_max_bytes_to_read_for_schema_inference",
           33554432,
-          "The size up to which the sample for inferring types may grow, at most 128"
-              + " MiB. It applies only if this setting or"
-              + " input_format_max_rows_to_read_for_schema_inference is given.");
+          "The sample for inferring types has 1 MiB. If you set this setting or"
+              + " input_format_max_rows_to_read_for_schema_inference, the sample may grow to this"
+              + " size, but not beyond 128 MiB.");
 
   public static final SettingKey<Boolean> COPPICE_FORMER_SCHEMA_INFERENCE =
       KEYS.flag(

@@ -67,8 +67,8 @@ final class RollUpRules {
             ErrorCode.BAD_TTL_EXPRESSION,
             "TTL GROUP BY computes new values for the key column %s, which could move rows"
                 + " out of order; remove that assignment from SET. With %s = 1 the rule is"
-                + " accepted, but groups whose partition or sort position would change are not"
-                + " aggregated",
+                + " accepted, but a group keeps its original rows if its new row would be out of"
+                + " order or in another partition",
             set.column(),
             ChangeKeys.ALLOW_SUSPICIOUS_TTL_EXPRESSIONS);
       }

@@ -646,7 +646,7 @@ public final class TableState {
           name().text(),
           definition().oldSyntax()
               ? "uses the old syntax with keys among the engine's arguments, which is supported"
-                  + " only for reading"
+                  + " only for reading; copy its rows into a new table with INSERT SELECT"
               : "the engine is read-only or has no ZooKeeper; open it for writing, with a ZooKeeper");
     }
     if (readOnly) {
