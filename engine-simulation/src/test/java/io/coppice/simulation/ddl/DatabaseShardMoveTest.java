@@ -29,6 +29,7 @@ class DatabaseShardMoveTest {
       db.cluster.sql(added, DatabaseWorld.CREATE);
       String path = db.sql(added, "SELECT zookeeper_path FROM system.replicas").get(0);
       db.sql(db.a, "ALTER TABLE t MOVE PARTITION tuple() TO SHARD '" + path + "'");
+      db.world.settle(); // the target shows the part when its commit has been answered
       assertThat(db.sql(added, "SELECT k FROM t")).containsExactly("1");
     }
   }
