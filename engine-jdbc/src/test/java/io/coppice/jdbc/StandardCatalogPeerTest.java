@@ -36,6 +36,9 @@ class StandardCatalogPeerTest extends CatalogWalk {
           "(lag|lead|ntile|cume_dist|percent_rank)\\(.* ROWS BETWEEN|(lag|lead|nth_value)\\(\\w+, (NULL|-1)"
               + "|SELECT bar\\(.* FROM awkward");
 
+  /** ClickHouse's errors for the checks that a translation makes. */
+  private static final Pattern FAILED_CHECK = Pattern.compile("'error |cannot be safely converted");
+
   private static PostgresPeer peer;
 
   @BeforeAll
@@ -83,7 +86,7 @@ class StandardCatalogPeerTest extends CatalogWalk {
               && !found.contains("Intermediate result overflow") // its gcd of the largest BIGINT
               && !found.contains("Division by the most negative number") // it refuses that mod
               && !isLastDayOfItsCalendar(query, expected, found)
-              && !(expected.equals("(NULL)") && found.contains("'error "))) {
+              && !(expected.equals("(NULL)") && FAILED_CHECK.matcher(found).find())) {
             differences.add("%s%n  Coppice %s%n  ClickHouse %s".formatted(query, expected, found));
           }
         }
