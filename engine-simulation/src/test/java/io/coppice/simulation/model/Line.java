@@ -97,7 +97,10 @@ record Line(String machine, int session, boolean java, String text, List<Call> c
     return false;
   }
 
-  /** A renamed column is changed in a step of its own, and a new default may await a mutation. */
+  /**
+   * A renamed column is changed in a step of its own, and a new default or type may await a
+   * mutation.
+   */
   private static boolean commitsBefore(Call earlier, Call later) {
     String pair = earlier.action().name + " > " + later.action().name;
     return earlier.action().is(Trait.COMMITS_ALONE)
@@ -107,7 +110,7 @@ record Line(String machine, int session, boolean java, String text, List<Call> c
             && !Collections.disjoint(earlier.columns(), later.columns()))
         || pair.matches(
             "(ALTER (UPDATE|DELETE)|(CLEAR|MATERIALIZE) COLUMN|MODIFY an ALIAS) > "
-                + "(ADD COLUMN with|MODIFY|REMOVE) (a default|to MATERIALIZED|an ALIAS)");
+                + "(ADD COLUMN with|MODIFY|REMOVE) (a default|a type|to MATERIALIZED|an ALIAS)");
   }
 
   /** Whether the name of one of its actions matches a pattern. */
