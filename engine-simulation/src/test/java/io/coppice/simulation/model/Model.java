@@ -96,6 +96,9 @@ final class Model {
   void pause(List<Step> pieces, List<Step> done, long nowSeconds) {
     branch(
         (state, choices) -> {
+          if (RowActions.SUBQUERY.matcher(pieces.get(0).line().text()).find()) {
+            state.beforePause = Optional.of(state.copy());
+          }
           state.paused.addAll(pieces);
           state.tables.values().forEach(ModelTable::forgetChanges);
           applyPaused(state, done::contains, nowSeconds, choices);
@@ -127,10 +130,11 @@ final class Model {
           for (Step piece : List.copyOf(state.paused)) {
             if (outcome == Outcome.UNKNOWN && choices.getAsBoolean()) {
               state.paused.remove(piece);
-              Change.apply(piece, state, state, 0, false, nowSeconds, choices);
+              Change.apply(piece, state, source(state, choices), 0, false, nowSeconds, choices);
             }
           }
           state.paused.clear();
+          state.beforePause = Optional.empty();
           state.tables.values().forEach(table -> table.arriving.clear());
         });
   }
@@ -140,9 +144,16 @@ final class Model {
     for (Step piece : List.copyOf(state.paused)) {
       if (which.test(piece)) {
         state.paused.remove(piece);
-        Change.apply(piece, state, state, 0, true, nowSeconds, choices);
+        Change.apply(piece, state, source(state, choices), 0, true, nowSeconds, choices);
       }
     }
+  }
+
+  /** The tables that the paused statement reads: those before its stall, or those after it. */
+  private static State source(State state, BooleanSupplier choices) {
+    return state.beforePause.isPresent() && choices.getAsBoolean()
+        ? state.beforePause.orElseThrow()
+        : state;
   }
 
   /** Records the changes from now on. */

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 
@@ -22,6 +23,9 @@ final class State {
 
   /** The pieces of a paused statement that have not taken effect. */
   final List<Step> paused = new ArrayList<>();
+
+  /** The tables as a subquery of the paused statement may have read them before it stalled. */
+  Optional<State> beforePause = Optional.empty();
 
   /**
    * The pieces of queued inserts that have not taken effect, because their replica lost its
@@ -57,6 +61,7 @@ final class State {
     copy.backups.putAll(backups);
     copy.transactions.putAll(transactions);
     copy.paused.addAll(paused);
+    copy.beforePause = beforePause;
     copy.late.addAll(late);
     copy.hasView = hasView;
     copy.hadWholeBlocks = hadWholeBlocks;
@@ -104,6 +109,7 @@ final class State {
         && backups.equals(state.backups)
         && transactions.equals(state.transactions)
         && paused.equals(state.paused)
+        && beforePause.equals(state.beforePause)
         && late.equals(state.late)
         && hasView == state.hasView
         && hadWholeBlocks == state.hadWholeBlocks;
