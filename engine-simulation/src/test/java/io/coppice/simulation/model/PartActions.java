@@ -253,7 +253,9 @@ final class PartActions {
     String machine = " on " + change.step().line().machine();
     Predicate<Row> named = row -> row.place().startsWith(DETACHED) && change.names(row.partition());
     attachIds(change);
-    table.move(named, row -> List.of(table.schema.withoutOtherColumns(row)));
+    table.move(
+        named.and(row -> row.place().contains(machine) || !row.place().contains(" on ")),
+        row -> List.of(table.schema.withoutOtherColumns(row)));
     Map<String, List<Row>> places =
         table
             .rows()
