@@ -38,6 +38,7 @@ record AlterOrder(
       if (DdlStatements.followsRename(commands.subList(0, i), commands.get(i))
           || mustWait(i)
           || followsTtl(i)
+          || joinsRecomputation(i)
           || (DdlStatements.isOrderedPartCommand(commands.get(i)) && !ofDefinition(i).isEmpty())) {
         return i;
       }
@@ -56,6 +57,29 @@ record AlterOrder(
     return definitionBefore(index)
         .filter(before -> PendingExpiry.isChangedBy(List.of(commands.get(index)), before))
         .isPresent();
+  }
+
+  /**
+   * Whether a new expression would replace stored values, only because it reads a column whose
+   * meaning an earlier command changes.
+   */
+  private boolean joinsRecomputation(int index) {
+    Command command = commands.get(index);
+    if (!(command instanceof Alter.ModifyColumn) || !PendingDefaults.isSetBy(command)) {
+      return false;
+    }
+    List<Command> joined = recomputedBy(index, index + 1);
+    return !joined.isEmpty() && !joined.equals(recomputedBy(index, index));
+  }
+
+  /** What the first commands compute again, under the definition that {@code count} leave. */
+  private List<Command> recomputedBy(int first, int count) {
+    List<Command> ahead = ofDefinition(first);
+    return ahead.isEmpty()
+        ? List.of()
+        : definitionBefore(count)
+            .map(definition -> Recomputation.of(table.definition(create), definition, ahead))
+            .orElse(List.of());
   }
 
   /** Empty if the commands ahead of an index give a valid definition only with the later ones. */
