@@ -1,8 +1,10 @@
 package io.coppice.simulation.model;
 
 import java.util.List;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /**
  * One action's effect on one state. Where the outcome is open, the effect asks {@link #either}, and
@@ -76,9 +78,18 @@ record Change(
         && (step.piece().orElse(partition) == partition || step.line().has(BackupActions.RESTORES));
   }
 
-  /** The rows that the statement sees in its partitions. */
+  /**
+   * The rows that the statement sees in its partitions. A mutation that has stalled with its block
+   * numbers misses the rows that were inserted meanwhile.
+   */
   Predicate<Row> reach() {
-    return row -> row.isIn(scope) && names(row.partition());
+    Predicate<Row> seen = row -> row.isIn(scope) && names(row.partition());
+    if (state.beforePause.filter(source::equals).isPresent() && either()) {
+      Set<Long> earlier =
+          source.table(get("table")).rows().map(Row::serial).collect(Collectors.toSet());
+      return seen.and(row -> earlier.contains(row.serial()));
+    }
+    return seen;
   }
 
   /** Removes the rows in reach, and their ids. */

@@ -96,7 +96,7 @@ final class Model {
   void pause(List<Step> pieces, List<Step> done, long nowSeconds) {
     branch(
         (state, choices) -> {
-          if (RowActions.SUBQUERY.matcher(pieces.get(0).line().text()).find()) {
+          if (PausedStatement.isMutation(pieces.get(0).line())) {
             state.beforePause = Optional.of(state.copy());
           }
           state.paused.addAll(pieces);

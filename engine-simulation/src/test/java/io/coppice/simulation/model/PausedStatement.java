@@ -65,12 +65,16 @@ record PausedStatement(
         }
       }
     } else if (!line.get("rows").isEmpty()
-        || (line.calls().size() == 1 && (line.has(MUTATIONS) || dropsAll(line)))) {
+        || (line.calls().size() == 1 && (isMutation(line) || dropsAll(line)))) {
       // A block of an insert, a mutation or a drop takes its number in each partition by itself.
       int blocks = Inserts.blockCount(line.calls().get(0));
       pieces = IntStream.range(0, blocks * Row.PARTITIONS).mapToObj(step::only).toList();
     }
     return new PausedStatement(client, task, pieces, done, waiting);
+  }
+
+  static boolean isMutation(Line line) {
+    return line.has(MUTATIONS);
   }
 
   private static boolean dropsAll(Line line) {

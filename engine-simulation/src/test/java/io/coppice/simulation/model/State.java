@@ -24,7 +24,10 @@ final class State {
   /** The pieces of a paused statement that have not taken effect. */
   final List<Step> paused = new ArrayList<>();
 
-  /** The tables as a subquery of the paused statement may have read them before it stalled. */
+  /**
+   * The tables before a mutation stalled. It may have read its subquery or taken its block numbers
+   * by then.
+   */
   Optional<State> beforePause = Optional.empty();
 
   /**
