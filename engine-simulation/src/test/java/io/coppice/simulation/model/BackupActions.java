@@ -245,6 +245,7 @@ final class BackupActions {
       if (table.mayLack(Row::active)) {
         table.changeIds(id -> true, InsertId.Use::uncertain);
       }
+      table.restores.add(place); // it stays unfinished if it fails, also with nothing to add
       return;
     }
     Predicate<Row> named = row -> change.names(row.partition());

@@ -34,7 +34,7 @@ final class Refusals {
               "replacing would only drop",
               "A REPLACE from an empty partition is a likely mistake."),
           lasting(
-              "^ILLEGAL_COLUMN .* is (MATERIALIZED|an? ALIAS)",
+              "^ILLEGAL_COLUMN .* is (MATERIALIZED|(an )?ALIAS)",
               "An INSERT cannot give a computed column."),
           lasting(
               "^INCOMPATIBLE_COLUMNS tables .* have different columns",
