@@ -55,6 +55,9 @@ final class Refusals {
           lasting(
               "can't fetch from \\S+, which has a different",
               "A fetched part does not say which keys and indexes wrote it."),
+          lasting(
+              "all blocks of \\S+ were attached already",
+              "Another replica has attached a merged part with these rows."),
           lasting("has no DEFAULT that could be removed", "The column has no default."),
           lasting("^TABLE_ALREADY_EXISTS ", "The table is attached."),
           lasting("needs a value for its NULLs", "A NULL would have no value in the new type."),
