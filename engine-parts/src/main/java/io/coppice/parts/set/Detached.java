@@ -32,7 +32,7 @@ final class Detached {
   }
 
   /** The first name for a part that is free. */
-  private DetachedName free(PartName part, Optional<String> reason) throws IOException {
+  DetachedName free(PartName part, Optional<String> reason) throws IOException {
     for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
       DetachedName name = new DetachedName(reason, part, attempt);
       if (!disk.exists(path(name.text()))) {
@@ -72,9 +72,9 @@ final class Detached {
    * Makes a second directory with the files of a part that somebody may be reading; it is there
    * after a crash, whole or not at all.
    */
-  DetachedName copy(PartName part, Optional<String> reason) throws IOException {
+  void copy(DetachedName name) throws IOException {
     create();
-    DetachedName name = free(part, reason);
+    PartName part = name.part();
     String temporary = path(CLONING_PREFIX + part.text());
     disk.deleteRecursively(temporary);
     try {
@@ -89,7 +89,6 @@ final class Detached {
       throw e;
     }
     disk.syncDirectory(DIRECTORY);
-    return name;
   }
 
   /** A copy of a part under a temporary name, and the first name that is free for it. */

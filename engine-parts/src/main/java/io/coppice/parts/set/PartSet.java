@@ -1479,17 +1479,17 @@ public final class PartSet {
    * @throws EngineException NO_SUCH_DATA_PART when there is no such active part
    */
   public DetachedName detach(PartName name, Optional<String> reason) throws IOException {
-    return copyToDetached(name, reason, true);
+    return copyToDetached(new Detached(disk).free(name, reason), true);
   }
 
-  /** Copies an active part to {@code detached/}. The caller removes it, together with others. */
+  /** Copies an active part to a free name in {@code detached/}. The caller removes the part. */
   @Internal
-  public void copyToDetached(PartName name) throws IOException {
-    copyToDetached(name, Optional.empty(), false);
+  public void copyToDetached(DetachedName detached) throws IOException {
+    copyToDetached(detached, false);
   }
 
-  private DetachedName copyToDetached(PartName name, Optional<String> reason, boolean removing)
-      throws IOException {
+  private DetachedName copyToDetached(DetachedName detached, boolean removing) throws IOException {
+    PartName name = detached.part();
     Part held;
     long since;
     lock.lock();
@@ -1500,9 +1500,8 @@ public final class PartSet {
     } finally {
       lock.unlock();
     }
-    DetachedName detached;
     try {
-      detached = new Detached(disk).copy(name, reason);
+      new Detached(disk).copy(detached);
       lock.lock();
       try {
         if (removing && held.state() == PartState.ACTIVE) {

@@ -1,12 +1,10 @@
 package io.coppice.replicated.execute;
 
 import io.coppice.base.disk.Disk;
-import io.coppice.base.disk.SecondNames;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.error.IoFailures;
 import io.coppice.language.statement.Alter;
-import io.coppice.parts.format.ChecksumsFile;
 import io.coppice.parts.name.DetachedName;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
@@ -27,7 +25,6 @@ import io.coppice.replicated.replica.UnfinishedMutations;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -215,43 +212,21 @@ public final class Detaching {
   }
 
   private void place(List<Leaving> parts, String origin) throws IOException {
-    replica
-        .registry()
-        .notes()
-        .edit(
-            parts.stream().map(one -> new DetachedNotes.Copy(one.part(), one.directory())).toList(),
-            old -> new DetachedNotes.Note(origin, ""));
+    List<DetachedNotes.Copy> copies =
+        parts.stream().map(one -> new DetachedNotes.Copy(one.part(), one.directory())).toList();
     Disk disk = replica.local().directory();
-    for (Leaving one : parts) {
-      if (isRewritten(one)) {
+    for (Map.Entry<DetachedNotes.Copy, DetachedName> one :
+        replica.registry().notes().reserve(copies, origin).entrySet()) {
+      String directory = one.getKey().path();
+      if (directory.equals(one.getKey().part().text())) {
+        replica.parts().copyToDetached(one.getValue());
+      } else {
         disk.createDirectories("detached");
         disk.syncDirectory("");
-        disk.rename(one.directory(), "detached/" + freeName(one.part()));
+        disk.rename(directory, "detached/" + one.getValue());
         disk.syncDirectory("detached");
         disk.syncDirectory("");
-      } else if (!detachedAlready(one.part())) {
-        replica.parts().copyToDetached(one.part());
       }
     }
-  }
-
-  /** An equal directory under the part's name may have the rows of another insert. */
-  private DetachedName freeName(PartName part) throws IOException {
-    DetachedName name = new DetachedName(Optional.empty(), part, 0);
-    while (replica.local().directory().exists("detached/" + name)) {
-      name = new DetachedName(Optional.empty(), part, name.attempt() + 1);
-    }
-    return name;
-  }
-
-  /** Whether an attempt before a crash has come so far. */
-  private boolean detachedAlready(PartName part) throws IOException {
-    Disk disk = replica.local().directory();
-    String sums = part + "/" + ChecksumsFile.NAME;
-    return disk.exists("detached/" + sums)
-        && Arrays.equals(
-            disk.readAll(sums, ChecksumsFile.LIMIT_BYTES),
-            disk.readAll("detached/" + sums, ChecksumsFile.LIMIT_BYTES))
-        && SecondNames.contains(disk.within("detached/" + part), disk.within(part.text()));
   }
 }

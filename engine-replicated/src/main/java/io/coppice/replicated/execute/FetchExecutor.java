@@ -9,6 +9,7 @@ import io.coppice.coordination.Coordinator;
 import io.coppice.coordination.MultiResult.Refused;
 import io.coppice.coordination.Op;
 import io.coppice.parts.format.MetadataVersionFile;
+import io.coppice.parts.name.DetachedName;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.write.FrozenFile;
@@ -20,6 +21,7 @@ import io.coppice.replicated.queue.Activity;
 import io.coppice.replicated.queue.QueueEntry;
 import io.coppice.replicated.queue.VirtualParts;
 import io.coppice.replicated.replica.AttachedBlocks;
+import io.coppice.replicated.replica.DetachedNotes;
 import io.coppice.replicated.replica.LostPartCount;
 import io.coppice.replicated.replica.PartRegistry;
 import io.coppice.replicated.replica.Peer;
@@ -37,6 +39,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -92,6 +95,9 @@ final class FetchExecutor {
                   .orElseGet(
                       () -> new PartName(part.partition(), 0, Long.MAX_VALUE, PartName.MAX_LEVEL)),
               checksum);
+      if (twin.isPresent()) {
+        twin = Optional.of(ofSameOrigin(twin.get(), part));
+      }
     }
     boolean here = mayHaveDetachedCopy(entry) && replica.parts().covering(part).isPresent();
     boolean attached =
@@ -166,6 +172,22 @@ final class FetchExecutor {
       }
     }
     return Optional.empty();
+  }
+
+  /** Chooses among directories with one name and the same bytes, which hold different inserts. */
+  private String ofSameOrigin(String directory, PartName attached) throws IOException {
+    Map<String, DetachedNotes.Copy> equal =
+        replica
+            .registry()
+            .notes()
+            .equalByOrigin(
+                new DetachedNotes.Copy(PartName.parse(directory), "detached/" + directory));
+    return equal.entrySet().stream()
+        .filter(one -> equal.size() > 1 && AttachedBlocks.isFrom(tenure, one.getKey(), attached))
+        .findFirst()
+        .flatMap(one -> one.getValue().name())
+        .map(DetachedName::text)
+        .orElse(directory);
   }
 
   /** Whether a detached part is one of a shared table's, which leaves when the list says so. */

@@ -115,6 +115,13 @@ public final class AttachedBlocks {
         .map(text -> PartName.parse(text.substring(prefix.length())));
   }
 
+  /** Reads whether a part was attached from a copy of some origin. */
+  public static boolean isFrom(Tenure tenure, String origin, PartName part) {
+    return !origin.isEmpty()
+        && Znodes.data(tenure.session(), tenure.paths().of(NODE + "/" + origin)).values().stream()
+            .anyMatch(node -> node.text().startsWith(part.text() + " "));
+  }
+
   /** The detached names of the attached parts that share blocks with a copy, by first block. */
   public List<PartName> overlapping(PartName copy) {
     return attached.stream()

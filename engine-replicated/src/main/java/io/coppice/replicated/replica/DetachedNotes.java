@@ -2,6 +2,7 @@ package io.coppice.replicated.replica;
 
 import io.coppice.base.disk.AtomicFile;
 import io.coppice.base.disk.Disk;
+import io.coppice.base.disk.SecondNames;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.hash.FileHash;
@@ -11,9 +12,14 @@ import io.coppice.parts.name.DetachedName;
 import io.coppice.parts.name.PartName;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiFunction;
@@ -27,11 +33,12 @@ import java.util.stream.Collectors;
  *
  * <pre>
  *   format version: 1
- *   part name TAB hash of its checksums.txt TAB origin TAB missed commands
+ *   part name TAB hash of its checksums.txt [_tryN] TAB origin TAB missed commands
  * </pre>
  *
  * <p>A note is written before its part appears, and deleted after it. It holds under any prefix and
- * suffix of the directory. Thread-safe.
+ * suffix of the directory. But two directories can have the same name and bytes, and the rows of
+ * different inserts. The later one then has a note of its own, which names its suffix. Thread-safe.
  */
 public final class DetachedNotes {
   /** Begins the names of the files in the table's directory. */
@@ -41,6 +48,8 @@ public final class DetachedNotes {
   public static final String SAVED = "restore_replica";
 
   private static final String SUFFIX = ".txt";
+  private static final String DETACHED = "detached/";
+  private static final String TRY = "_try";
   private static final String HEAD = "format version: 1";
   private static final int LIMIT_BYTES = 64 << 20;
 
@@ -63,7 +72,14 @@ public final class DetachedNotes {
   }
 
   /** The files of a part, by their path in the table's directory. */
-  public record Copy(PartName part, String path) {}
+  public record Copy(PartName part, String path) {
+    /** Empty if the files are not in {@code detached/}. */
+    public Optional<DetachedName> name() {
+      return path.startsWith(DETACHED)
+          ? DetachedName.tryParse(path.substring(DETACHED.length()))
+          : Optional.empty();
+    }
+  }
 
   DetachedNotes(LocalTable local) {
     this.local = local;
@@ -71,16 +87,81 @@ public final class DetachedNotes {
 
   /** Returns the note of a copy. Its origin stays in use until {@link #release}. */
   public synchronized Note hold(Copy copy) throws IOException {
-    Note note = read(copy.part().partition()).getOrDefault(key(copy), Note.NONE);
+    Note note = note(read(copy.part().partition()), copy);
     held.add(note.origin());
     return note;
+  }
+
+  /**
+   * Chooses the directories for the parts that a DETACH takes, and notes their origin durably.
+   * Returns those that are yet to be made: an attempt before a crash may have made some.
+   */
+  public synchronized Map<Copy, DetachedName> reserve(List<Copy> leaving, String origin)
+      throws IOException {
+    Disk disk = local.directory();
+    Map<Copy, DetachedName> names = new LinkedHashMap<>();
+    Map<PartName, List<Copy>> present =
+        detached().stream().collect(Collectors.groupingBy(Copy::part));
+    for (List<Copy> group : byPartition(leaving)) {
+      String partition = group.get(0).part().partition();
+      Map<String, Note> notes = read(partition);
+      for (Copy copy : group) {
+        List<Copy> equal = equalTo(copy, present.getOrDefault(copy.part(), List.of()));
+        boolean made = false;
+        for (Copy other : equal) {
+          made |=
+              note(notes, other).origin().equals(origin)
+                  && SecondNames.contains(disk.within(other.path()), disk.within(copy.path()));
+        }
+        if (!made) {
+          DetachedName name = freeName(copy.part());
+          String own = key(copy) + TRY + name.attempt();
+          notes.remove(own);
+          notes.put(equal.isEmpty() ? key(copy) : own, new Note(origin, ""));
+          names.put(copy, name);
+        }
+      }
+      write(partition, notes);
+    }
+    return names;
+  }
+
+  private DetachedName freeName(PartName part) throws IOException {
+    DetachedName name = new DetachedName(Optional.empty(), part, 0);
+    while (local.directory().exists(DETACHED + name)) {
+      name = new DetachedName(Optional.empty(), part, name.attempt() + 1);
+    }
+    return name;
+  }
+
+  /** The detached parts with the name and the bytes of a copy, by their origins. */
+  public synchronized Map<String, Copy> equalByOrigin(Copy copy) throws IOException {
+    Map<String, Note> notes = read(copy.part().partition());
+    Map<String, Copy> found = new HashMap<>();
+    for (Copy other : equalTo(copy, detached())) {
+      found.putIfAbsent(note(notes, other).origin(), other);
+    }
+    return found;
+  }
+
+  /** Leaves out the directories that no ATTACH takes. */
+  private List<Copy> equalTo(Copy copy, List<Copy> detached) throws IOException {
+    List<Copy> equal = new ArrayList<>();
+    for (Copy other : detached) {
+      if (other.part().equals(copy.part())
+          && other.name().flatMap(DetachedName::reason).isEmpty()
+          && key(other).equals(key(copy))) {
+        equal.add(other);
+      }
+    }
+    return equal;
   }
 
   /** The parts that a DETACH has put here. Some may have left since. */
   synchronized List<PartName> partsOf(String origin) throws IOException {
     return read(AttachedBlocks.range(origin).partition()).entrySet().stream()
         .filter(note -> note.getValue().origin().equals(origin))
-        .map(note -> PartName.parse(note.getKey().substring(0, note.getKey().indexOf('\t'))))
+        .map(note -> PartName.parse(part(note.getKey())))
         .toList();
   }
 
@@ -111,15 +192,18 @@ public final class DetachedNotes {
 
   private synchronized void editEach(List<Copy> copies, BiFunction<Copy, Note, Note> change)
       throws IOException {
-    for (List<Copy> group :
-        copies.stream().collect(Collectors.groupingBy(one -> one.part().partition())).values()) {
+    for (List<Copy> group : byPartition(copies)) {
       String partition = group.get(0).part().partition();
       Map<String, Note> notes = read(partition);
       for (Copy copy : group) {
-        notes.compute(key(copy), (key, old) -> change.apply(copy, old == null ? Note.NONE : old));
+        notes.put(key(notes, copy), change.apply(copy, note(notes, copy)));
       }
       write(partition, notes);
     }
+  }
+
+  private static Collection<List<Copy>> byPartition(List<Copy> copies) {
+    return copies.stream().collect(Collectors.groupingBy(one -> one.part().partition())).values();
   }
 
   /** The parts in {@code detached/}. */
@@ -128,7 +212,7 @@ public final class DetachedNotes {
         .flatMap(
             name ->
                 DetachedName.tryParse(name).stream()
-                    .map(one -> new Copy(one.part(), "detached/" + name)))
+                    .map(one -> new Copy(one.part(), DETACHED + name)))
         .toList();
   }
 
@@ -145,19 +229,27 @@ public final class DetachedNotes {
   /** The same for some partitions. */
   public synchronized Set<String> prune(List<String> partitions) throws IOException {
     // In the order in which a part moves, so that one on its way is seen.
-    Set<String> present = new HashSet<>();
+    Set<String> active = new HashSet<>();
     partitions.forEach(
-        one -> local.parts().activeIn(one).forEach(part -> present.add(part.name().text())));
+        one -> local.parts().activeIn(one).forEach(part -> active.add(part.name().text())));
     boolean restoring = local.directory().exists(SAVED);
     List<Copy> detached = detached();
-    detached.forEach(copy -> present.add(copy.part().text()));
+    Set<String> present = new HashSet<>();
+    for (Copy copy : detached) {
+      present.add(copy.part().text());
+      present.add(copy.part() + suffix(copy));
+    }
     Set<String> origins = new HashSet<>(held);
     for (String partition : partitions) {
       Map<String, Note> notes = read(partition);
       boolean changed = forgetOwnOrigins(notes, partition, detached);
       if (!restoring) {
         changed |=
-            notes.keySet().removeIf(key -> !present.contains(key.substring(0, key.indexOf('\t'))));
+            notes
+                .keySet()
+                .removeIf(
+                    key ->
+                        !active.contains(part(key)) && !present.contains(part(key) + suffix(key)));
       }
       if (changed) {
         if (local.directory().exists("detached")) {
@@ -183,10 +275,36 @@ public final class DetachedNotes {
       if (!left.isEmpty()
           && copy.part().partition().equals(partition)
           && !copy.path().startsWith("detached/inactive_")) {
-        left.remove(key(copy));
+        left.remove(key(notes, copy));
       }
     }
     return notes.keySet().removeAll(left);
+  }
+
+  private Note note(Map<String, Note> notes, Copy copy) throws IOException {
+    return notes.getOrDefault(key(notes, copy), Note.NONE);
+  }
+
+  /** The key of the directory's own note, or else the key that all equal directories share. */
+  private String key(Map<String, Note> notes, Copy copy) throws IOException {
+    String shared = key(copy);
+    return notes.containsKey(shared + suffix(copy)) ? shared + suffix(copy) : shared;
+  }
+
+  private static String suffix(Copy copy) {
+    return copy.name()
+        .filter(name -> name.reason().isEmpty())
+        .map(name -> TRY + name.attempt())
+        .orElse("");
+  }
+
+  private static String suffix(String key) {
+    int at = key.indexOf(TRY, key.indexOf('\t'));
+    return at < 0 ? "" : key.substring(at);
+  }
+
+  private static String part(String key) {
+    return key.substring(0, key.indexOf('\t'));
   }
 
   private String key(Copy copy) throws IOException {

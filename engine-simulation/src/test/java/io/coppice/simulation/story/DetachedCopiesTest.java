@@ -185,6 +185,26 @@ class DetachedCopiesTest extends TwoReplicas {
     assertThat(detached(b)).containsExactly("0_0_0_0");
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aFetchedPartCountsBesideADetachedOneWithItsNameAndBytes(boolean attachedOnA) {
+    createWith(1);
+    b.sql("ALTER TABLE t FETCH PARTITION 0 FROM '/t'");
+    a.sql(DETACH);
+    world.settle();
+    assertThat(detached(b)).containsExactly("0_0_0_0", "0_0_0_0_try1");
+
+    if (attachedOnA) {
+      a.sql(ATTACH);
+      world.settle();
+      assertThat(detached(b)).containsExactly("0_0_0_0");
+    }
+    b.sql(ATTACH);
+
+    endsWith(1, 1);
+    assertThat(detached(b)).isEmpty();
+  }
+
   @Test
   void aLateCopyWaitsForSpace() {
     AtomicBoolean full = new AtomicBoolean();
