@@ -67,7 +67,10 @@ public final class PartExpiry {
       }
     }
 
-    /** A row has a time that is still to come, perhaps by the SET of its roll-up. */
+    /**
+     * A row has a time after a roll-up. SET may have postponed it. If it has passed, a later merge
+     * must still roll the row up with those of other parts.
+     */
     void expect(long seconds) {
       firstRemaining = Math.min(firstRemaining, seconds);
     }

@@ -349,7 +349,7 @@ final class RolledUpExpiry implements ExpiryRule {
       // As long as some rows have not expired, 26.7 keeps what was known before.
       if (due.last()) {
         times.see(seconds[row]);
-      } else if (seconds[row] > due.nowSeconds() && seconds[row] != 0) {
+      } else if (seconds[row] != 0) {
         times.expect(seconds[row]);
       }
     }
