@@ -376,7 +376,7 @@ final class DdlSteps {
         return decided.get();
       }
       try {
-        shardStatus = Optional.of(runMarked(session, task, table, steps, lock));
+        shardStatus = Optional.of(runMarked(session, task, table, steps, hostsContinue, lock));
       } finally {
         if (shardStatus.isEmpty()) {
           lock.release(session);
@@ -414,7 +414,12 @@ final class DdlSteps {
   }
 
   private HostStatus runMarked(
-      Coordinator session, Work task, TableName table, List<Statement> steps, ShardLock lock) {
+      Coordinator session,
+      Work task,
+      TableName table,
+      List<Statement> steps,
+      boolean hostsContinue,
+      ShardLock lock) {
     // The other hosts report success when this one is done, so it waits for the active replicas.
     Map<String, Literal> settings = task.entry().settingsOfHost();
     for (SettingKey<Long> sync :
@@ -444,7 +449,7 @@ final class DdlSteps {
                 .distinct()
                 .allMatch(one -> marking.get(marksOf.apply(one) + CommitMarks.LAST).isEmpty());
     List<DdlStatements.Step> numbered = DdlStatements.numbered(steps, true, host::changesRows);
-    if (steps.size() > 1 && numbered.stream().allMatch(open)) {
+    if ((steps.size() > 1 || hostsContinue) && numbered.stream().allMatch(open)) {
       Optional<EngineException> wrong = wrongName(task);
       if (wrong.isPresent()) {
         return failed(wrong.get());

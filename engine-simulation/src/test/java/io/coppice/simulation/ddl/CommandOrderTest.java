@@ -150,8 +150,13 @@ class CommandOrderTest {
           "INSERT INTO t VALUES (1, 1, 7), (2, 300, 8)");
       for (String route : List.of("", "ON CLUSTER grid")) {
         for (String refused :
-            List.of("DROP COLUMN w", "UPDATE k = 3 WHERE 1", "MODIFY COLUMN x Int8")) {
-          String alter = "ALTER TABLE t %s %s, DROP PARTITION 1".formatted(route, refused);
+            List.of(
+                "DROP COLUMN w",
+                "UPDATE k = 3 WHERE 1",
+                "MODIFY COLUMN x Int8",
+                "MODIFY SETTING no_such_setting = 1",
+                "MODIFY SETTING parts_to_throw_insert = 'many'")) {
+          String alter = "ALTER TABLE t %s (%s), (DROP PARTITION 1)".formatted(route, refused);
           assertThatThrownBy(() -> grid.sql(grid.a, alter)).isInstanceOf(EngineException.class);
           grid.drain();
           assertThat(grid.sql(grid.a, "SELECT k FROM t ORDER BY k"))

@@ -610,9 +610,23 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
       new AlterOrder(table, create(), commands, alter.settings()).check();
     } catch (EngineException e) {
       Heap.rethrowIfFull(e);
-      if (WRONG_NAMES.contains(e.code())) {
+      if (WRONG_NAMES.contains(e.code()) || settingsFailWith(alter, e.code())) {
         throw e;
       }
+    }
+  }
+
+  /** Whether the commands about settings give an error also without the others. */
+  private boolean settingsFailWith(Alter alter, ErrorCode code) {
+    List<Alter.Command> ofSettings =
+        alter.commands().stream()
+            .filter(one -> one instanceof Alter.ModifySetting || one instanceof Alter.ResetSetting)
+            .toList();
+    try {
+      definitionAfter(new Alter(alter.table(), ofSettings, alter.settings()));
+      return false;
+    } catch (EngineException e) {
+      return e.code() == code;
     }
   }
 
