@@ -264,23 +264,34 @@ final class Inserts {
                 (known, some) ->
                     storeOnce(change, known, insert, repeated, mayHaveBlock, some)
                         .map(use -> mayLeaveNoId(change, known, piece) ? use.uncertain() : use)
-                        .ifPresent(
-                            use -> some.forEach(row -> table.ids.put(idOf.apply(row), use))));
+                        .ifPresent(use -> some.forEach(row -> take(table, idOf.apply(row), use))));
       }
     }
   }
 
+  /** An id of deleted rows that another insert has passed still knows its own insert's retry. */
+  private static void take(ModelTable table, InsertId id, InsertId.Use use) {
+    InsertId.Use before = table.ids.put(id, use);
+    if (before != null && before.disturbed() && !before.insert().equals(use.insert())) {
+      table.ids.put(new InsertId("passed " + before.insert(), id.partition()), before.uncertain());
+    }
+  }
+
   /**
-   * A view's target has no id of a token whose rows have summed to zero there. It then takes other
-   * rows with that token, which the source drops.
+   * The source takes other rows with a known token for a retry, and a view's target then stores
+   * those for which it has no id. It has none in a partition where the first rows have summed to
+   * zero. If the clock chooses the source's partition, the other rows may also reach a new one.
    */
   private static void feedWithoutId(
       Change change, Map<InsertId, InsertId.Use> ofToken, List<Map<String, Long>> rows) {
-    if (change.table().schema.fold().cancels()
-        && feedsView(change.state(), change.get("table"))
-        && ofToken.values().stream().anyMatch(use -> !use.certain())
-        && change.either()) {
-      feed(change, rows);
+    boolean mayLackId =
+        (change.table().varies && change.state().targetHasPartitions)
+            || (change.table().schema.fold().cancels()
+                && ofToken.values().stream().anyMatch(use -> !use.certain()));
+    if (mayLackId && feedsView(change.state(), change.get("table"))) {
+      pieces(change, rows).stream()
+          .filter(any -> change.either())
+          .forEach(one -> feed(change, one));
     }
   }
 

@@ -206,20 +206,27 @@ final class KeyRows {
     }
     return rollsUp(schema) && schema.isDue(row, nowSeconds) && schema.isDue(other, nowSeconds)
         ? joined(
-            List.of(rolledUp(row, other, schema), rolledUp(other, row, schema)),
+            joined(rolledUp(row, other, schema), rolledUp(other, row, schema)),
             schema.fold().combine(row, other))
         : schema.fold().combine(row, other);
   }
 
-  /** The other columns take their first value that is not NULL. */
-  private static Row rolledUp(Row first, Row second, Schema schema) {
-    Row result = first.with("s", first.summand() + second.summand());
-    for (String column : schema.fields().keySet()) {
-      if (schema.value(first, column) == Row.NULL && schema.value(second, column) != Row.NULL) {
-        result = result.with(column, schema.value(second, column));
-      }
-    }
-    return result;
+  /**
+   * The other columns take their first value that is not NULL. A default that reads such a column
+   * may have been stored before.
+   */
+  private static List<Row> rolledUp(Row first, Row second, Schema schema) {
+    RowChange rollUp =
+        row -> {
+          Row result = row.with("s", row.summand() + second.summand());
+          for (String column : schema.fields().keySet()) {
+            if (schema.value(row, column) == Row.NULL && schema.value(second, column) != Row.NULL) {
+              result = result.with(column, schema.value(second, column));
+            }
+          }
+          return List.of(result);
+        };
+    return afterAnyMerge(schema, schema, rollUp).apply(first);
   }
 
   private static boolean rollsUp(Schema schema) {

@@ -161,7 +161,7 @@ final class ModelTable {
         adopted = adopted.without(field.name());
       } else if (former.fields().values().stream()
           .filter(one -> one.equals(field) || former.reads(field.name(), one.name()))
-          .anyMatch(one -> !one.equals(schema.fields().get(one.name())))) {
+          .anyMatch(one -> !one.computesAs(schema.fields().get(one.name())))) {
         adopted = adopted.with(field.name(), former.value(row, field.name()));
       }
     }
