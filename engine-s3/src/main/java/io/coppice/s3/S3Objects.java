@@ -174,7 +174,9 @@ final class S3Objects implements ObjectStore {
           upload.finish();
         } catch (FileAlreadyExistsException e) {
           throw EngineException.of(
-              ErrorCode.S3_ERROR, "can't write %s: it already exists", object(key).url());
+              ErrorCode.S3_ERROR,
+              "can't write %s: an object with this key already exists, and was left as it is. Write to another key, or delete the object if nothing needs it",
+              object(key).url());
         }
       }
 

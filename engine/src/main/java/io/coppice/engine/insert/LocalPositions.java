@@ -90,7 +90,8 @@ public final class LocalPositions implements PositionStore {
               "can't read the file with the producer positions of table "
                   + table.name().text()
                   + ": "
-                  + IoFailures.describe(e),
+                  + IoFailures.describe(e)
+                  + ". Fix the disk or the file's permissions, and retry. Do not delete the file, because producers could then store their rows twice",
               e);
         }
       }
