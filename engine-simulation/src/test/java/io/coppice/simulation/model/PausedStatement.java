@@ -65,7 +65,8 @@ record PausedStatement(
         }
       }
     } else if (!line.get("rows").isEmpty()
-        || (line.calls().size() == 1 && (isMutation(line) || dropsAll(line)))) {
+        || line.calls().stream().allMatch(call -> call.action().name.matches(MUTATIONS))
+        || (line.calls().size() == 1 && dropsAll(line))) {
       // A block of an insert, a mutation or a drop takes its number in each partition by itself.
       int blocks = Inserts.blockCount(line.calls().get(0));
       pieces = IntStream.range(0, blocks * Row.PARTITIONS).mapToObj(step::only).toList();
