@@ -38,9 +38,10 @@ public final class ChangeKeys {
       KEYS.flag(
               "coppice_ignore_persistent",
               false,
-              "A new table ignores persistent = 0 in its definition, and keeps its rows"
-                  + " across a restart. CREATE TABLE … AS without an ENGINE copies the behaviour"
-                  + " of its source instead.")
+              "A new Set or Join table keeps its rows across a restart, even if its"
+              + " definition says persistent = 0. The setting does not affect CREATE TABLE …"
+              + " AS without an ENGINE: that table keeps its rows only if its source table"
+              + " does.")
           .with(SettingKey.Trait.OWN)
           .with(SettingKey.Trait.COMPLETES_DEFINITION);
   public static final SettingKey<Boolean> STOP_REFRESHABLE_MATERIALIZED_VIEWS_ON_STARTUP =
@@ -118,9 +119,12 @@ public final class ChangeKeys {
           "lightweight_delete_mode",
           "LightweightDeleteMode",
           "alter_update|lightweight_update|lightweight_update_force",
-          "How DELETE FROM works. alter_update runs a mutation. lightweight_update"
-              + " writes patch parts where it can, and runs a mutation elsewhere."
-              + " lightweight_update_force fails where it cannot write patch parts.");
+          "How DELETE FROM works. While the setting is unset, a DELETE of few rows in a"
+              + " non-replicated table usually writes a patch part, and a larger one runs a"
+              + " mutation. If you explicitly set alter_update, the listed default, a small"
+              + " DELETE runs a mutation too. lightweight_update writes patch parts if the"
+              + " table allows them, and otherwise runs a mutation. lightweight_update_force"
+              + " fails if the table does not allow patch parts.");
   public static final SettingKey<Boolean> OPTIMIZE_SKIP_MERGED_PARTITIONS =
       KEYS.flag(
           "optimize_skip_merged_partitions",
@@ -216,9 +220,9 @@ public final class ChangeKeys {
       KEYS.flag(
               "coppice_allow_partial_transactions",
               false,
-              "Allows a query on a replica or a read-only engine that may have only a part"
-                  + " of a transaction. Also allows a COMMIT of which deduplication drops some"
-                  + " inserts and keeps the rest.")
+              "Allows a query on a replica or a read-only engine that may so far have only"
+              + " some of a transaction's rows. Also allows a COMMIT in which deduplication"
+              + " skips some of the transaction's inserts and stores the rest.")
           .with(SettingKey.Trait.OWN);
 
   public static final SettingKey<Boolean> DATA_TYPE_DEFAULT_NULLABLE =

@@ -118,7 +118,9 @@ public final class ClusterKeys {
       KEYS.count(
           "force_optimize_skip_unused_shards",
           0,
-          "1 refuses a query that cannot skip shards by the sharding key. 2 also refuses it for a table without a key.");
+          "With 1, a query is refused if its table has a sharding key, but the query"
+              + " cannot use that key to skip shards. With 2, a query is also refused if its"
+              + " table has no sharding key.");
   public static final SettingKey<Long> DISTRIBUTED_GROUP_BY_NO_MERGE =
       KEYS.count(
               "distributed_group_by_no_merge",
@@ -158,7 +160,12 @@ public final class ClusterKeys {
           "distributed_ddl_output_mode",
           "DistributedDDLOutputMode",
           "throw|none|null_status_on_timeout|never_throw|throw_only_active|none_only_active|null_status_on_timeout_only_active",
-          "What ON CLUSTER returns when a host fails or the time is up.");
+          "What ON CLUSTER returns. throw returns a row for each host, and fails if a"
+              + " host fails or distributed_ddl_task_timeout passes. none fails in the same"
+              + " cases, but returns no rows. null_status_on_timeout does not fail at the"
+              + " timeout, and gives unfinished hosts the status NULL. never_throw also"
+              + " reports a host's failure only in that host's row. The values that end in"
+              + " _only_active do not wait for hosts that are offline.");
   public static final SettingKey<Long> DISTRIBUTED_DDL_ENTRY_FORMAT_VERSION =
       KEYS.count(
           "distributed_ddl_entry_format_version",
@@ -214,7 +221,9 @@ public final class ClusterKeys {
       KEYS.flag(
               "database_replicated_enforce_synchronous_settings",
               false,
-              "A mutation in the log of a Replicated database waits for the active replicas, unless mutations_sync is set.")
+              "In a Replicated database, an ALTER that starts a mutation waits until the"
+              + " active replicas have finished the mutation. Later DDL of the database waits"
+              + " meanwhile. If mutations_sync is set, it decides instead.")
           .with(READONLY_MAY_CHANGE);
 
   private ClusterKeys() {}

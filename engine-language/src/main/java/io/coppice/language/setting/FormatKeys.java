@@ -64,7 +64,8 @@ public final class FormatKeys {
       KEYS.flag(
           "input_format_csv_detect_header",
           true,
-          "A first line of CSV that has the names of columns is read as such.");
+          "If the first line of CSV holds names of columns, it is read as a header and"
+              + " not as a row.");
   public static final SettingKey<Long> INPUT_FORMAT_TSV_SKIP_FIRST_LINES =
       KEYS.count(
           "input_format_tsv_skip_first_lines",
@@ -74,7 +75,8 @@ public final class FormatKeys {
       KEYS.flag(
           "input_format_tsv_detect_header",
           true,
-          "A first line of TSV that has the names of columns is read as such.");
+          "If the first line of TSV holds names of columns, it is read as a header and"
+              + " not as a row.");
   public static final SettingKey<Long> INPUT_FORMAT_ALLOW_ERRORS_NUM =
       KEYS.count(
           "input_format_allow_errors_num",
@@ -112,8 +114,9 @@ public final class FormatKeys {
       KEYS.flag(
           "input_format_tsv_crlf_end_of_line",
           false,
-          "Lines of TSV may end with carriage return and line feed. If the setting is"
-              + " not given, this is detected from the first lines.");
+          "Lines of TSV may end with carriage return and line feed. The listed default"
+              + " applies only if you set it explicitly. While the setting is unset, Coppice"
+              + " detects the line ending from the first lines.");
   public static final SettingKey<Boolean> INPUT_FORMAT_TSV_EMPTY_AS_DEFAULT =
       KEYS.flag(
           "input_format_tsv_empty_as_default",
@@ -154,15 +157,18 @@ public final class FormatKeys {
       KEYS.flag(
               "input_format_try_infer_exponent_floats",
               false,
-              "A text such as 12E3 in CSV and TSV is inferred as a number. If the setting is"
-                  + " not given, only forms such as 1.2e3 and 1e-3 are. If it is set to 0, none is.")
+              "With 1, a text such as 12E3 in CSV and TSV is inferred as a number. If you"
+              + " explicitly set 0, no text with an exponent is inferred as a number. While"
+              + " the setting is unset, 1.2e3 and 1e-3 are inferred as numbers, but 12E3 is"
+              + " not.")
           .with(CHANGES_VALUES, DIFFERS_IF_STATED);
   public static final SettingKey<Boolean> INPUT_FORMAT_CSV_TRY_INFER_NUMBERS_FROM_STRINGS =
       KEYS.flag(
           "input_format_csv_try_infer_numbers_from_strings",
           false,
-          "Numbers in quotes in CSV are inferred as numbers. If the setting is not"
-              + " given, that happens only where every field is in quotes.");
+          "With 1, numbers in quotes in CSV are inferred as numbers. If you explicitly"
+              + " set 0, they are not. While the setting is unset, they are inferred as"
+              + " numbers only if every field is in quotes.");
   public static final SettingKey<Boolean> INPUT_FORMAT_JSON_TRY_INFER_NUMBERS_FROM_STRINGS =
       KEYS.flag(
               "input_format_json_try_infer_numbers_from_strings",
@@ -235,8 +241,10 @@ public final class FormatKeys {
               "DateTimeInputFormat",
               "best_effort|basic|best_effort_us",
               "How an ambiguous date such as 03/04/2024 is read: best_effort takes the day"
-                  + " first, best_effort_us takes the month first, and basic refuses it. Other"
-                  + " forms are read with every value.")
+              + " first, best_effort_us takes the month first, and basic refuses it. The"
+              + " listed default applies only if you set it explicitly. While the setting is"
+              + " unset, an ambiguous date is refused. A date that is not ambiguous is read"
+              + " with any of the three values.")
           .with(CHANGES_VALUES, DIFFERS_IF_STATED);
   public static final SettingKey<String> DATE_TIME_OUTPUT_FORMAT =
       KEYS.choice(
@@ -441,26 +449,31 @@ public final class FormatKeys {
       KEYS.count(
           "input_format_max_rows_to_read_for_schema_inference",
           25000,
-          "The types of text input are inferred from its first 1 MiB. If this setting is"
-              + " given, the sample grows until it has this many lines.");
+          "The number of lines from which the types of text input are inferred. The"
+              + " listed default applies only if you set it explicitly. While the setting is"
+              + " unset, the sample is the first 1 MiB of the input. If you set it, the sample"
+              + " grows until it has this many lines, or reaches"
+              + " input_format_max_bytes_to_read_for_schema_inference.");
 
   public static final SettingKey<Long> INPUT_FORMAT_MAX_BYTES_TO_READ_FOR_SCHEMA_INFERENCE =
       KEYS.count(
           "input_format_max_bytes_to_read_for_schema_inference",
           33554432,
-          "The sample for inferring types has 1 MiB. If you set this setting or"
-              + " input_format_max_rows_to_read_for_schema_inference, the sample may grow to this"
-              + " size, but not beyond 128 MiB.");
+          "The most bytes to which the sample for inferring the types of text input may"
+              + " grow. The sample grows only if you explicitly set this setting or"
+              + " input_format_max_rows_to_read_for_schema_inference. Otherwise it is the"
+              + " first 1 MiB of the input. Values above 128 MiB count as 128 MiB.");
 
   public static final SettingKey<Boolean> COPPICE_FORMER_SCHEMA_INFERENCE =
       KEYS.flag(
               "coppice_former_schema_inference",
               false,
-              "Infers the columns of files by the old rules. Headers are guessed from the"
-                  + " first file alone, and later files are parsed with its types. A directory"
-                  + " id=007 and Parquet's TIME give numbers, and NaN and 15.03.2024 give strings."
-                  + " A stored view that does not name this setting uses the old rules. An INSERT"
-                  + " keeps the old types unless the setting is given as 0.")
+              "With 1, the columns of files are inferred by the former rules, which differ"
+              + " as follows. Headers are guessed from the first file alone, and later files"
+              + " are parsed with that file's types. A directory named id=007 and Parquet's"
+              + " type TIME give numbers. The texts NaN and 15.03.2024 give strings. While the"
+              + " setting is unset, a stored view and most INSERTs also use the former rules."
+              + " Set it explicitly to 0 to give them the present rules.")
           .with(SettingKey.Trait.OWN, SettingKey.Trait.CHANGES_CLAUSES);
 
   public static final SettingKey<Boolean> COPPICE_INFER_STANDARD_TIMES =
@@ -495,13 +508,15 @@ public final class FormatKeys {
           "output_format_parquet_write_bloom_filter",
           true,
           "Parquet files get Bloom filters, of up to 1 MiB for each column of a row"
-              + " group. Despite the default, this happens only if the setting is given explicitly.");
+              + " group. The listed default applies only if you set it explicitly. While the"
+              + " setting is unset, no Bloom filters are written.");
 
   public static final SettingKey<Boolean> INPUT_FORMAT_CUSTOM_DETECT_HEADER =
       KEYS.flag(
           "input_format_custom_detect_header",
           true,
-          "A first row of CustomSeparated that has the names of columns is read as such.");
+          "If the first row of CustomSeparated holds names of columns, it is read as a"
+              + " header and not as data.");
 
   public static final SettingKey<Boolean> INPUT_FORMAT_CUSTOM_ALLOW_VARIABLE_NUMBER_OF_COLUMNS =
       KEYS.flag(
@@ -525,13 +540,15 @@ public final class FormatKeys {
       KEYS.flag(
           "format_csv_allow_double_quotes",
           true,
-          "A field of CSV input may be in double quotes. With 0, they are text.");
+          "A field of CSV input may be in double quotes. With 0, double quotes are"
+              + " ordinary characters of the field.");
 
   public static final SettingKey<Boolean> FORMAT_CSV_ALLOW_SINGLE_QUOTES =
       KEYS.flag(
           "format_csv_allow_single_quotes",
           false,
-          "A field of CSV input may be in single quotes. With 0, they are text.");
+          "A field of CSV input may be in single quotes. With 0, single quotes are"
+              + " ordinary characters of the field.");
 
   public static final SettingKey<Boolean> INPUT_FORMAT_CSV_TRIM_WHITESPACES =
       KEYS.flag(
@@ -550,15 +567,15 @@ public final class FormatKeys {
       KEYS.flag(
           "input_format_with_types_use_header",
           true,
-          "The types in a format WithNamesAndTypes must be the table's. With 0, they are"
-              + " skipped.");
+          "In a format such as CSVWithNamesAndTypes, the types in the header must be"
+              + " those of the table's columns. With 0, the header's types are ignored.");
 
   public static final SettingKey<Boolean> INPUT_FORMAT_JSON_VALIDATE_TYPES_FROM_METADATA =
       KEYS.flag(
           "input_format_json_validate_types_from_metadata",
           true,
-          "The types under meta in JSON and JSONCompact must be the table's. With 0,"
-              + " they are skipped.");
+          "In the formats JSON and JSONCompact, the types listed under the key meta"
+              + " must be those of the table's columns. With 0, the listed types are ignored.");
 
   public static final SettingKey<Boolean> INPUT_FORMAT_JSON_READ_NUMBERS_AS_STRINGS =
       KEYS.flag(

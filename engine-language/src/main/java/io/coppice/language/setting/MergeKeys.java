@@ -9,12 +9,18 @@ public final class MergeKeys {
           "merge_selector_algorithm",
           "MergeSelectorAlgorithm",
           "Simple|StochasticSimple|Trivial|Manual",
-          "The rule that selects merges.");
+          "How the parts for a merge are chosen. Simple takes the neighbouring parts"
+              + " whose merge costs least for each part that it removes. StochasticSimple adds"
+              + " some chance to that choice. Trivial merges ten neighbouring parts at a time."
+              + " Manual chooses no ordinary merges, because Coppice lacks the statement"
+              + " SYSTEM SCHEDULE MERGE that would name them.");
   public static final SettingKey<Double> MERGE_SELECTOR_BASE =
       KEYS.float32(
           "merge_selector_base",
           5,
-          "A merge must be about this many times as large as its largest source. A higher value means fewer rewrites and more parts.");
+          "The parts of a merge must together be about this many times as large as the"
+              + " largest of them. A higher value means that rows are rewritten less often,"
+              + " and that the table has more parts.");
   public static final SettingKey<Long> MAX_BYTES_TO_MERGE_AT_MAX_SPACE_IN_POOL =
       KEYS.count(
           "max_bytes_to_merge_at_max_space_in_pool",
@@ -31,15 +37,17 @@ public final class MergeKeys {
       KEYS.count(
           "number_of_free_entries_in_pool_to_lower_max_size_of_merge",
           8,
-          "If fewer merge slots than this are free, the size limit of merges shrinks,"
-              + " which keeps room for small merges.");
+          "The background pool has a fixed number of slots, and each running or waiting"
+              + " merge or mutation takes one. If fewer slots than this are free, the size"
+              + " limit of merges shrinks, which keeps room for small merges.");
   public static final SettingKey<Long>
       NUMBER_OF_FREE_ENTRIES_IN_POOL_TO_EXECUTE_OPTIMIZE_ENTIRE_PARTITION =
           KEYS.count(
               "number_of_free_entries_in_pool_to_execute_optimize_entire_partition",
               25,
-              "If fewer merge slots than this are free, no whole partition is merged because"
-                  + " of its age.");
+              "If fewer slots of the background pool than this are free,"
+              + " min_age_to_force_merge_seconds starts no merge of a whole partition. Each"
+              + " running or waiting merge or mutation takes one slot.");
   public static final SettingKey<Long> MAX_PARTS_TO_MERGE_AT_ONCE =
       KEYS.count(
           "max_parts_to_merge_at_once",
@@ -55,7 +63,8 @@ public final class MergeKeys {
       KEYS.count(
           "merge_selector_window_size",
           1000,
-          "How many of the newest parts of a range are considered. A larger window makes selection slower.");
+          "When a merge is chosen from a run of neighbouring parts, only this many of"
+              + " the newest parts are considered. A higher value makes the choice slower.");
   public static final SettingKey<Long> MERGE_SELECTOR_BLURRY_BASE_SCALE_FACTOR =
       KEYS.count(
           "merge_selector_blurry_base_scale_factor",

@@ -28,8 +28,9 @@ public final class PartKeys {
       KEYS.count(
           "min_bytes_for_wide_part",
           10_485_760,
-          "A smaller part is stored as Compact, with all columns in one file. A larger"
-              + " one is Wide, with files for each column.");
+          "A part with fewer bytes than this is stored as Compact, with all columns in"
+              + " one file. A larger part is Wide, with files for each column, unless it has"
+              + " fewer rows than min_rows_for_wide_part.");
   public static final SettingKey<Long> MIN_ROWS_FOR_WIDE_PART =
       KEYS.count(
           "min_rows_for_wide_part",
@@ -74,32 +75,40 @@ public final class PartKeys {
       KEYS.float32(
           "ratio_of_defaults_for_sparse_serialization",
           0.9375,
-          "The share of default values above which a column is stored sparse. 1 means never.");
+          "If more than this share of a column's values are the type's default, such as"
+              + " 0, the column is stored sparse: only its other values are written. 1 means"
+              + " never.");
   public static final SettingKey<Boolean> COMPUTE_EXACT_NUM_DEFAULTS_FOR_SPARSE_COLUMNS =
       KEYS.flag(
           "compute_exact_num_defaults_for_sparse_columns",
           false,
-          "The default values of a column are counted, instead of sampled.");
+          "The share of default values that ratio_of_defaults_for_sparse_serialization"
+              + " tests is counted exactly. With 0, it is estimated from a sample.");
   public static final SettingKey<String> SERIALIZATION_INFO_VERSION =
       KEYS.choice(
           "serialization_info_version",
           "MergeTreeSerializationInfoVersion",
           "with_types|basic",
-          "With with_types, a part's serialization.json records how each type is stored."
-              + " With basic, strings and Nullable columns are stored in the older way.");
+          "With with_types, a part's file serialization.json records how each type is"
+              + " stored. With basic, it does not, so string_serialization_version and"
+              + " nullable_serialization_version have no effect. Each string is then stored"
+              + " together with its length, and no Nullable column is stored sparse.");
   public static final SettingKey<String> STRING_SERIALIZATION_VERSION =
       KEYS.choice(
           "string_serialization_version",
           "MergeTreeStringSerializationVersion",
           "with_size_stream|single_stream",
-          "Whether the lengths of strings are stored in a separate stream, or together"
-              + " with their bytes.");
+          "With with_size_stream, the lengths of a column's strings are stored apart"
+              + " from their bytes. With single_stream, each length is stored together with"
+              + " its string.");
   public static final SettingKey<String> NULLABLE_SERIALIZATION_VERSION =
       KEYS.choice(
           "nullable_serialization_version",
           "MergeTreeNullableSerializationVersion",
           "basic|allow_sparse",
-          "Whether Nullable columns may be stored sparse.");
+          "With allow_sparse, a Nullable column may be stored sparse, as"
+              + " ratio_of_defaults_for_sparse_serialization describes. With basic, it never"
+              + " is.");
   public static final SettingKey<Boolean> PROPAGATE_TYPES_SERIALIZATION_VERSIONS_TO_NESTED_TYPES =
       KEYS.flag(
           "propagate_types_serialization_versions_to_nested_types",
@@ -187,18 +196,21 @@ public final class PartKeys {
       KEYS.flag(
           "text_index_dictionary_block_frontcoding_compression",
           true,
-          "A token is stored without the prefix that it shares with the one before it.");
+          "A text index stores each word of its dictionary without the prefix that the"
+              + " word shares with the previous word.");
   public static final SettingKey<Long> TEXT_INDEX_POSTING_LIST_BLOCK_SIZE =
       KEYS.positive(
           "text_index_posting_list_block_size",
           1 << 20,
-          "The number of rows in a block of a posting list.");
+          "The number of rows in a block of a posting list, which is a text index's"
+              + " list of the rows that contain one word.");
   public static final SettingKey<String> TEXT_INDEX_POSTING_LIST_CODEC =
       KEYS.choice(
           "text_index_posting_list_codec",
           "TextIndexPostingListCodec",
           "none|bitpacking",
-          "How posting lists are stored; `none` means Roaring bitmaps.");
+          "How a text index stores the list of rows that contain a word. `none` means"
+              + " Roaring bitmaps.");
   public static final SettingKey<Long> PACKED_SKIP_INDEX_MAX_BYTES =
       KEYS.count(
           "packed_skip_index_max_bytes",
@@ -237,12 +249,15 @@ public final class PartKeys {
       KEYS.flag(
           "fsync_after_insert",
           false,
-          "The files of an inserted part are synced. A durable engine turns this on by default.");
+          "The files of an inserted part are synced to disk. The listed default holds"
+              + " for an engine with the durability fast. In a durable engine, the default is"
+              + " 1.");
   public static final SettingKey<Boolean> FSYNC_PART_DIRECTORY =
       KEYS.flag(
           "fsync_part_directory",
           false,
-          "The directory of a part is synced. A durable engine turns this on by default.");
+          "The directory of a part is synced to disk. The listed default holds for an"
+              + " engine with the durability fast. In a durable engine, the default is 1.");
   public static final SettingKey<Boolean> ENABLE_BLOCK_NUMBER_COLUMN =
       KEYS.flag(
           "enable_block_number_column",

@@ -148,7 +148,8 @@ public final class QueryKeys {
               "totals_mode",
               "TotalsMode",
               "after_having_exclusive|before_having|after_having_inclusive|after_having_auto",
-              "With before_having, WITH TOTALS also counts the groups that HAVING removes.")
+              "With before_having, WITH TOTALS also counts the groups that HAVING removes."
+              + " With any of the other three values, it leaves those groups out.")
           .refusing(ErrorCode.UNKNOWN_TOTALS_MODE)
           .with(CHANGES_CLAUSES);
   public static final SettingKey<Boolean> QUERY_PLAN_ENABLE_OPTIMIZATIONS =
@@ -231,7 +232,8 @@ public final class QueryKeys {
       KEYS.text(
           "preferred_optimize_projection_name",
           "",
-          "The only projection that a query considers, if it fits.");
+          "If the projection of this name can answer a query, the query considers no"
+              + " other projection.");
   public static final SettingKey<Long> MAX_BYTES_BEFORE_EXTERNAL_SORT =
       KEYS.count(
           "max_bytes_before_external_sort",

@@ -61,9 +61,11 @@ public final class ReplicaKeys {
       KEYS.text(
           "auto_statistics_types",
           "basic, uniq_v2",
-          "Set it to empty to declare that ClickHouse replicas of the table add no"
-              + " statistics in their merges. Coppice then need not leave the merges to those"
-              + " replicas.");
+          "Matters only if the table also has ClickHouse replicas, whose merges add"
+              + " statistics about the values of columns. Coppice does not build statistics,"
+              + " so it leaves those merges to a ClickHouse replica. Set it to empty on all"
+              + " replicas to turn the automatic statistics off, so that Coppice can run the"
+              + " merges itself.");
   public static final SettingKey<Long> REPLICATED_DEDUPLICATION_WINDOW =
       KEYS.count(
           "replicated_deduplication_window",
@@ -94,7 +96,9 @@ public final class ReplicaKeys {
       KEYS.count(
           "max_replicated_logs_to_keep",
           1000,
-          "The number of log entries that are kept for an offline replica.");
+          "The number of replication log entries that are kept for an offline replica."
+              + " A replica that misses more entries copies the state of another replica when"
+              + " it returns.");
   public static final SettingKey<Long> FINISHED_MUTATIONS_TO_KEEP =
       KEYS.count(
           "finished_mutations_to_keep",

@@ -160,14 +160,20 @@ public final class TableKeys {
           "deduplicate_merge_projection_mode",
           "DeduplicateMergeProjectionMode",
           "throw|drop|rebuild|ignore",
-          "What a merge that combines or deduplicates rows does with projections. With"
-              + " throw, such a table cannot have projections.");
+          "What happens to projections in a merge that combines or deduplicates rows,"
+              + " as in a ReplacingMergeTree. rebuild builds them again, and drop leaves them"
+              + " out of the merged part. With ignore, queries do not use the table's"
+              + " projections, which may be wrong. With throw, a table whose engine combines"
+              + " rows cannot have projections, and OPTIMIZE … DEDUPLICATE refuses a table"
+              + " that has some.");
   public static final SettingKey<String> LIGHTWEIGHT_MUTATION_PROJECTION_MODE =
       KEYS.choice(
           "lightweight_mutation_projection_mode",
           "LightweightMutationProjectionMode",
           "throw|drop|rebuild",
-          "What DELETE FROM does with projections; throw refuses the statement.");
+          "What DELETE FROM does in a table with projections. throw refuses the"
+              + " statement, drop removes the projections of the changed parts, and rebuild"
+              + " builds them again.");
 
   private TableKeys() {}
 }
