@@ -39,9 +39,9 @@ public final class ChangeKeys {
               "coppice_ignore_persistent",
               false,
               "A new Set or Join table keeps its rows across a restart, even if its"
-              + " definition says persistent = 0. The setting does not affect CREATE TABLE …"
-              + " AS without an ENGINE: that table keeps its rows only if its source table"
-              + " does.")
+                  + " definition says persistent = 0. The setting does not affect CREATE TABLE …"
+                  + " AS without an ENGINE: that table keeps its rows only if its source table"
+                  + " does.")
           .with(SettingKey.Trait.OWN)
           .with(SettingKey.Trait.COMPLETES_DEFINITION);
   public static final SettingKey<Boolean> STOP_REFRESHABLE_MATERIALIZED_VIEWS_ON_STARTUP =
@@ -221,8 +221,8 @@ public final class ChangeKeys {
               "coppice_allow_partial_transactions",
               false,
               "Allows a query on a replica or a read-only engine that may so far have only"
-              + " some of a transaction's rows. Also allows a COMMIT in which deduplication"
-              + " skips some of the transaction's inserts and stores the rest.")
+                  + " some of a transaction's rows. Also allows a COMMIT in which deduplication"
+                  + " skips some of the transaction's inserts and stores the rest.")
           .with(SettingKey.Trait.OWN);
 
   public static final SettingKey<Boolean> DATA_TYPE_DEFAULT_NULLABLE =

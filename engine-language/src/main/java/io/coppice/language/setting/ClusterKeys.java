@@ -222,8 +222,8 @@ public final class ClusterKeys {
               "database_replicated_enforce_synchronous_settings",
               false,
               "In a Replicated database, an ALTER that starts a mutation waits until the"
-              + " active replicas have finished the mutation. Later DDL of the database waits"
-              + " meanwhile. If mutations_sync is set, it decides instead.")
+                  + " active replicas have finished the mutation. Later DDL of the database waits"
+                  + " meanwhile. If mutations_sync is set, it decides instead.")
           .with(READONLY_MAY_CHANGE);
 
   private ClusterKeys() {}

@@ -97,7 +97,7 @@ public final class FileKeys {
               "enable_url_encoding",
               false,
               "With 1, url() refuses a path that contains %2F. ClickHouse would decode that"
-              + " to a slash, which Coppice does not implement.")
+                  + " to a slash, which Coppice does not implement.")
           .with(SettingKey.Trait.READONLY_MAY_CHANGE);
   public static final SettingKey<Long> MAX_HTTP_GET_REDIRECTS =
       KEYS.count("max_http_get_redirects", 0, "How many redirects a request of url() follows.");

@@ -158,9 +158,9 @@ public final class FormatKeys {
               "input_format_try_infer_exponent_floats",
               false,
               "With 1, a text such as 12E3 in CSV and TSV is inferred as a number. If you"
-              + " explicitly set 0, no text with an exponent is inferred as a number. While"
-              + " the setting is unset, 1.2e3 and 1e-3 are inferred as numbers, but 12E3 is"
-              + " not.")
+                  + " explicitly set 0, no text with an exponent is inferred as a number. While"
+                  + " the setting is unset, 1.2e3 and 1e-3 are inferred as numbers, but 12E3 is"
+                  + " not.")
           .with(CHANGES_VALUES, DIFFERS_IF_STATED);
   public static final SettingKey<Boolean> INPUT_FORMAT_CSV_TRY_INFER_NUMBERS_FROM_STRINGS =
       KEYS.flag(
@@ -241,10 +241,10 @@ public final class FormatKeys {
               "DateTimeInputFormat",
               "best_effort|basic|best_effort_us",
               "How an ambiguous date such as 03/04/2024 is read: best_effort takes the day"
-              + " first, best_effort_us takes the month first, and basic refuses it. The"
-              + " listed default applies only if you set it explicitly. While the setting is"
-              + " unset, an ambiguous date is refused. A date that is not ambiguous is read"
-              + " with any of the three values.")
+                  + " first, best_effort_us takes the month first, and basic refuses it. The"
+                  + " listed default applies only if you set it explicitly. While the setting is"
+                  + " unset, an ambiguous date is refused. A date that is not ambiguous is read"
+                  + " with any of the three values.")
           .with(CHANGES_VALUES, DIFFERS_IF_STATED);
   public static final SettingKey<String> DATE_TIME_OUTPUT_FORMAT =
       KEYS.choice(
@@ -469,11 +469,11 @@ public final class FormatKeys {
               "coppice_former_schema_inference",
               false,
               "With 1, the columns of files are inferred by the former rules, which differ"
-              + " as follows. Headers are guessed from the first file alone, and later files"
-              + " are parsed with that file's types. A directory named id=007 and Parquet's"
-              + " type TIME give numbers. The texts NaN and 15.03.2024 give strings. While the"
-              + " setting is unset, a stored view and most INSERTs also use the former rules."
-              + " Set it explicitly to 0 to give them the present rules.")
+                  + " as follows. Headers are guessed from the first file alone, and later files"
+                  + " are parsed with that file's types. A directory named id=007 and Parquet's"
+                  + " type TIME give numbers. The texts NaN and 15.03.2024 give strings. While the"
+                  + " setting is unset, a stored view and most INSERTs also use the former rules."
+                  + " Set it explicitly to 0 to give them the present rules.")
           .with(SettingKey.Trait.OWN, SettingKey.Trait.CHANGES_CLAUSES);
 
   public static final SettingKey<Boolean> COPPICE_INFER_STANDARD_TIMES =

@@ -50,8 +50,8 @@ public final class InsertKeys {
               "use_strict_insert_block_limits",
               false,
               "Blocks are combined until they reach both min_insert_block_size_rows and"
-              + " min_insert_block_size_bytes. They are cut when they reach either"
-              + " max_insert_block_size or max_insert_block_size_bytes.")
+                  + " min_insert_block_size_bytes. They are cut when they reach either"
+                  + " max_insert_block_size or max_insert_block_size_bytes.")
           .with(READONLY_MAY_CHANGE);
   public static final SettingKey<Boolean> INPUT_FORMAT_PARALLEL_PARSING =
       KEYS.flag(
@@ -182,10 +182,10 @@ public final class InsertKeys {
               "DeduplicateInsertSelectMode",
               "enable_when_possible|disable|force_enable|enable_even_for_bad_queries",
               "When INSERT SELECT is deduplicated. With enable_when_possible, it is"
-              + " deduplicated only if the query has ORDER BY ALL or the insert has a token."
-              + " force_enable refuses an INSERT SELECT that has neither."
-              + " enable_even_for_bad_queries deduplicates every INSERT SELECT, and disable"
-              + " none.")
+                  + " deduplicated only if the query has ORDER BY ALL or the insert has a token."
+                  + " force_enable refuses an INSERT SELECT that has neither."
+                  + " enable_even_for_bad_queries deduplicates every INSERT SELECT, and disable"
+                  + " none.")
           .with(ANY_CASE);
   public static final SettingKey<String> INSERT_DEDUPLICATION_TOKEN =
       KEYS.text(
@@ -199,9 +199,9 @@ public final class InsertKeys {
               "String",
               "auto|compatible_double_hashes|old_separate_hashes|new_unified_hash",
               "Which kind of deduplication id a replicated table writes to ZooKeeper."
-              + " old_separate_hashes is a hash of each part's files, new_unified_hash is a"
-              + " hash of the whole block, and compatible_double_hashes writes both. auto"
-              + " writes the kinds that the table's replicas need.")
+                  + " old_separate_hashes is a hash of each part's files, new_unified_hash is a"
+                  + " hash of the whole block, and compatible_double_hashes writes both. auto"
+                  + " writes the kinds that the table's replicas need.")
           .with(SENT_WITH_ROWS, ANY_CASE, OWN);
   public static final SettingKey<String> COPPICE_BLOCK_IDS =
       KEYS.text(

@@ -46,8 +46,8 @@ public final class MergeKeys {
               "number_of_free_entries_in_pool_to_execute_optimize_entire_partition",
               25,
               "If fewer slots of the background pool than this are free,"
-              + " min_age_to_force_merge_seconds starts no merge of a whole partition. Each"
-              + " running or waiting merge or mutation takes one slot.");
+                  + " min_age_to_force_merge_seconds starts no merge of a whole partition. Each"
+                  + " running or waiting merge or mutation takes one slot.");
   public static final SettingKey<Long> MAX_PARTS_TO_MERGE_AT_ONCE =
       KEYS.count(
           "max_parts_to_merge_at_once",

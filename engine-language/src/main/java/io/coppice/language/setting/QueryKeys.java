@@ -149,7 +149,7 @@ public final class QueryKeys {
               "TotalsMode",
               "after_having_exclusive|before_having|after_having_inclusive|after_having_auto",
               "With before_having, WITH TOTALS also counts the groups that HAVING removes."
-              + " With any of the other three values, it leaves those groups out.")
+                  + " With any of the other three values, it leaves those groups out.")
           .refusing(ErrorCode.UNKNOWN_TOTALS_MODE)
           .with(CHANGES_CLAUSES);
   public static final SettingKey<Boolean> QUERY_PLAN_ENABLE_OPTIMIZATIONS =

@@ -29,9 +29,9 @@ public final class ServerKeys {
               "LogQueriesType",
               "QUERY_START|QUERY_FINISH|EXCEPTION_BEFORE_START|EXCEPTION_WHILE_PROCESSING",
               "Which of a statement's rows system.query_log shows: those of this type, and"
-              + " of the types listed after it. The listed default applies only if you set it"
-              + " explicitly. While the setting is unset, it acts as QUERY_FINISH, so there"
-              + " are no QueryStart rows.")
+                  + " of the types listed after it. The listed default applies only if you set it"
+                  + " explicitly. While the setting is unset, it acts as QUERY_FINISH, so there"
+                  + " are no QueryStart rows.")
           .with(SettingKey.Trait.READONLY_MAY_CHANGE);
   public static final SettingKey<Duration> RECEIVE_TIMEOUT =
       KEYS.seconds(
@@ -90,16 +90,16 @@ public final class ServerKeys {
               "http_receive_timeout",
               30,
               "The number of seconds for which the server waits for an HTTP client that"
-              + " neither sends nor reads. The larger of this setting and http_send_timeout"
-              + " applies. This setting also limits how long url() waits for data.")
+                  + " neither sends nor reads. The larger of this setting and http_send_timeout"
+                  + " applies. This setting also limits how long url() waits for data.")
           .with(OF_HTTP);
   public static final SettingKey<Duration> HTTP_SEND_TIMEOUT =
       KEYS.seconds(
               "http_send_timeout",
               30,
               "The number of seconds for which the server waits for an HTTP client that"
-              + " neither sends nor reads. The larger of this setting and http_receive_timeout"
-              + " applies.")
+                  + " neither sends nor reads. The larger of this setting and http_receive_timeout"
+                  + " applies.")
           .with(OF_HTTP);
   public static final SettingKey<Long> MAX_BACKUP_BANDWIDTH =
       KEYS.count(
@@ -112,7 +112,7 @@ public final class ServerKeys {
               "backup_restore_failure_after_host_disconnected_for_seconds",
               5,
               "A BACKUP or RESTORE on several hosts fails if one host has no ZooKeeper"
-              + " session for this many seconds. 0 means no limit.")
+                  + " session for this many seconds. 0 means no limit.")
           .clickHouseDefault("3600");
   public static final SettingKey<Long> BACKUP_RESTORE_S3_RETRY_ATTEMPTS =
       KEYS.count(
