@@ -231,7 +231,9 @@ final class Inserts {
         change.state().hadWholeBlocks
             && !change.state().targetHasPartitions
             && table.ids.values().stream()
-                .anyMatch(use -> use.insert().equals(insert) && use.fed());
+                .filter(
+                    use -> use.insert().equals(insert) || (byPlaces && others.containsValue(use)))
+                .anyMatch(InsertId.Use::fed);
     boolean byPartition = table.replicated() && !gathered;
     for (int from = 0; from < rows.size(); from += blockRows) {
       List<Map<String, Long>> block = rows.subList(from, Math.min(rows.size(), from + blockRows));

@@ -277,7 +277,7 @@ final class ModelRun implements AutoCloseable {
   /** A copy that is made in that moment would have the rows that the model has folded. */
   private void awaitMerges(Line line, SimReplica machine) {
     if (unmerged.contains(machine)
-        && line.has("REPLACE PARTITION|ATTACH FROM|MOVE TO TABLE")
+        && line.has("REPLACE PARTITION|ATTACH FROM|MOVE TO TABLE|BACKUP.*|FREEZE.*")
         && !machines.world.runUntil(
             Duration.ofSeconds(2), () -> !machine.up() || machines.isCurrent(machine))) {
       throw new Abandoned("a replica copies parts that another has just merged");
