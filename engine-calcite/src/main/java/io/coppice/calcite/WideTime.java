@@ -182,7 +182,7 @@ final class WideTime {
         throw EngineException.of(
             ErrorCode.VALUE_IS_OUT_OF_RANGE_OF_DATA_TYPE,
             "two keys of a map fall into the same millisecond, and Calcite's results keep"
-                + " only milliseconds; set the schema's fineTimes to text");
+                + " only milliseconds; set the schema's operand fineTimes to 'text', which keeps all digits");
       }
       return changed;
     }

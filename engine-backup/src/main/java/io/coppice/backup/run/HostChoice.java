@@ -43,10 +43,8 @@ final class HostChoice {
       throw EngineException.of(
           ErrorCode.WRONG_BACKUP_SETTINGS,
           "shard %d has no replica of that replica_num, so the backup would lack it; name"
-              + " one shard with shard_num, or set %s = 1 to skip offline hosts, whose data the"
-              + " backup then lacks",
-          missing.get(),
-          BackupSettings.ALLOW_INCOMPLETE);
+              + " one shard with shard_num, choose a replica_num that every shard has, or leave replica_num out",
+          missing.get());
     }
   }
 

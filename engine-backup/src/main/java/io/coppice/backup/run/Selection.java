@@ -109,7 +109,7 @@ public record Selection(List<String> databases, List<Item> tables, Renaming rena
     if (other != null && !other.equals(to)) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "%s would be named both %s and %s; use two statements",
+          "%s would be named both %s and %s; use a separate statement for each of the two names",
           text.apply(from),
           text.apply(other),
           text.apply(to));
