@@ -146,7 +146,7 @@ public final class Gather {
     if (Memory.getInt(source + (start + count) * 4L) + move > Vectors.MOST_BYTES) {
       throw EngineException.of(
           ErrorCode.TOO_LARGE_STRING_SIZE,
-          "column %s: more than %d bytes or elements in one block; use smaller blocks",
+          "column %s: more than %d bytes or elements in one block; use smaller blocks, as with a lower max_block_size",
           to.getName(),
           Vectors.MOST_BYTES);
     }
@@ -384,7 +384,7 @@ public final class Gather {
       if (end > Vectors.MOST_BYTES) {
         throw EngineException.of(
             ErrorCode.TOO_LARGE_ARRAY_SIZE,
-            "column %s: more than %d elements in one block; use smaller blocks",
+            "column %s: more than %d elements in one block; use smaller blocks, as with a lower max_block_size",
             to.getName(),
             Vectors.MOST_BYTES);
       }

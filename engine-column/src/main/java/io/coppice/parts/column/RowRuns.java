@@ -155,7 +155,7 @@ public final class RowRuns {
       if (end + length > Vectors.MOST_BYTES) {
         throw EngineException.of(
             ErrorCode.TOO_LARGE_STRING_SIZE,
-            "column %s: more than %d elements in one block; use smaller blocks",
+            "column %s: more than %d elements in one block; use smaller blocks, as with a lower max_block_size",
             to.getName(),
             Vectors.MOST_BYTES);
       }

@@ -22,8 +22,9 @@ record CodecText(String name, List<String> arguments) {
     if (text.length() > LENGTH_LIMIT) {
       throw EngineException.of(
           ErrorCode.ILLEGAL_SYNTAX_FOR_CODEC_TYPE,
-          "the text of a codec is too long: %d characters",
-          text.length());
+          "the text of a codec is too long: %d characters, but the limit is %d",
+          text.length(),
+          LENGTH_LIMIT);
     }
     return new Reader(text).all();
   }

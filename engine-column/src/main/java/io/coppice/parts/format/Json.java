@@ -45,7 +45,7 @@ final class Json {
       throw new EngineException(
           ErrorCode.CORRUPTED_DATA,
           String.format(
-              "%s: invalid JSON at byte %s: %s",
+              "%s: invalid JSON at byte %s: %s; the file is damaged, so restore the part from a replica or a backup",
               file, from + Math.max(0, e.getLocation().getByteOffset()), e.getOriginalMessage()),
           e);
     } catch (IOException e) {

@@ -28,7 +28,7 @@ final class TokenWriter {
     if (begun && !block.precedes(run.text, run.from, run.to)) {
       throw new EngineException(
           ErrorCode.CORRUPTED_DATA,
-          "a text index that is being merged is damaged: its tokens are out of order; run CHECK TABLE to find the part");
+          "a text index that is being merged is damaged: its tokens are out of order; run CHECK TABLE to find the part, and restore that part from a replica or a backup");
     }
     begun = true;
     if (block.count() == 0) {

@@ -52,7 +52,7 @@ public class TextBytes {
     if (neededBytes > MAX_BYTES) {
       throw EngineException.of(
           ErrorCode.TOO_LARGE_STRING_SIZE,
-          "strings of one batch exceed 2 GiB; use smaller batches");
+          "strings of one batch exceed 2 GiB; use smaller batches, as with a lower max_block_size");
     }
     byte[] larger = allocate((int) Math.min(MAX_BYTES, grownBytes(neededBytes)));
     System.arraycopy(bytes, 0, larger, 0, bytes.length);
