@@ -229,7 +229,7 @@ public final class Replica implements Member {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
           "%s was first started with the members %s, and now with %s; a keeper cannot change"
-              + " between running alone and in an ensemble",
+              + " between running alone and in an ensemble. Start it with its first members",
           directory,
           member.initialVoters(),
           config.initialVoters());
@@ -243,8 +243,8 @@ public final class Replica implements Member {
     } else if (disk.exists(Evidence.DIRECTORY) && !config.recover() && !recoversByItself()) {
       throw EngineException.of(
           ErrorCode.CHECKSUM_DOESNT_MATCH,
-          "this keeper stopped at a digest mismatch, see %s; 'coppice keeper diff' names the znodes"
-              + " that differ; start it with --recover to rejoin, or restore its directory from a"
+          "this keeper stopped at a digest mismatch, see %s. Its znodes were not the expected ones, and 'coppice keeper diff' names the znodes"
+              + " that differ. Start the keeper with --recover to rejoin its ensemble, or restore its directory from a"
               + " copy if it runs alone",
           disk.describe(Evidence.DIRECTORY));
     }
