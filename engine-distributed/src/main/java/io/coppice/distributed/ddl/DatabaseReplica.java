@@ -497,7 +497,7 @@ public final class DatabaseReplica {
       throw EngineException.of(
           ErrorCode.UNFINISHED,
           "%s of database %s has not finished on this replica after"
-              + " database_replicated_initial_query_timeout_sec = %d s, and stays in the log%s",
+              + " database_replicated_initial_query_timeout_sec = %d s, and stays in the log%s; the statement may still take effect, so check before you repeat it",
           name,
           parts.database(),
           limit.toSeconds(),

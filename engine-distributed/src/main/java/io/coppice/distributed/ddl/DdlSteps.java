@@ -320,7 +320,7 @@ final class DdlSteps {
           new EngineException(
               ErrorCode.CANNOT_WRITE_TO_FILE_DESCRIPTOR,
               "can't read or write the record of which ON CLUSTER statements this host has run: "
-                  + e,
+                  + e + "; check this host's disk. The statement may have taken effect here, so check before you repeat it",
               e));
     }
   }
@@ -400,7 +400,7 @@ final class DdlSteps {
       return Optional.of(
           EngineException.of(
               ErrorCode.TABLE_IS_READ_ONLY,
-              "table %s is read-only here; see system.replicas",
+              "table %s is read-only here; see system.replicas on this host, and repeat the statement when the table is writable again",
               table.text()));
     }
     return replica == DdlHost.Replica.LED_BY_OLD_SERVER && needsLeader

@@ -83,7 +83,7 @@ final class DdlTask {
     if (!(Parser.statement(entry.query()) instanceof OnCluster on)) {
       throw new EngineException(
           ErrorCode.INCORRECT_QUERY,
-          "the statement in the DDL queue has no ON CLUSTER clause, so this host does not run it");
+          "the statement in the DDL queue has no ON CLUSTER clause, so this host does not run it; check which program has written that entry to ZooKeeper");
     }
     for (Cluster.Shard shard : host.cluster(on.cluster()).shards()) {
       for (Cluster.Replica replica : shard.replicas()) {

@@ -155,7 +155,7 @@ final class DdlWorker {
               EngineException.of(
                   ErrorCode.REPLICA_IS_ALREADY_ACTIVE,
                   "another server is active as %s in %s; give each server its own host_name or"
-                      + " port. If this one replaces it, restart when its ZooKeeper session has"
+                      + " port. If this server replaces the other one, restart this server when the other one's ZooKeeper session has"
                       + " expired",
                   context.self(),
                   context.config().replicasPath()));
@@ -215,8 +215,8 @@ final class DdlWorker {
       throw EngineException.of(
           ErrorCode.KEEPER_EXCEPTION,
           "the queue of ON CLUSTER statements, %s, was deleted from ZooKeeper. This"
-              + " server creates it again; repeat the statements that were waiting on the hosts"
-              + " that have not run them",
+              + " server creates the queue again, but the statements in it are lost. Repeat each of them"
+              + " only on the hosts that have not run it",
           context.config().path());
     }
     List<String> names = DdlContext.entries(queue.get().children());
@@ -458,7 +458,7 @@ final class DdlWorker {
     if (needsZooKeeper && !live.getAsBoolean() && outage.isPresent()) {
       throw new EngineException(
           ErrorCode.TABLE_IS_READ_ONLY,
-          "the table is read-only for now: " + outage.get().getMessage(),
+          "the table is read-only for now: " + outage.get().getMessage() + "; try again when this server reaches ZooKeeper",
           outage.get());
     }
   }

@@ -104,8 +104,8 @@ final class QueueProgress {
   static EngineException inDoubt() {
     return new EngineException(
         ErrorCode.UNFINISHED,
-        "ZooKeeper was restored from a copy, and the statement may have run since that was made;"
-            + " it is not run again. Check its tables, and repeat it where it is missing");
+        "ZooKeeper was restored from a copy, and the statement may have run since the copy was made;"
+            + " it is not run again. Check the statement's tables, and repeat the statement on the hosts where it has not taken effect");
   }
 
   /** Whether {@link #accept} has ended in a session. A copy may give out a session's id again. */
