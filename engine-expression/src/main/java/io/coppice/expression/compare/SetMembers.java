@@ -237,7 +237,7 @@ public final class SetMembers {
               .anyMatch(other -> other.name().equals(own.name()) && other.value() != number)) {
         throw EngineException.of(
             ErrorCode.CANNOT_CONVERT_TYPE,
-            "the two sides of IN give the element '%s' different numbers; convert one to String",
+            "the Enum types on the two sides of IN give the element '%s' different numbers; convert one side to String",
             own.name());
       }
     }

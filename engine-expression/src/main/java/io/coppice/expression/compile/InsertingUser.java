@@ -57,7 +57,7 @@ public final class InsertingUser {
   public static EngineException unknownOnShard(Expression expression) {
     return EngineException.of(
         ErrorCode.NOT_IMPLEMENTED,
-        "a shard cannot compute %s, because it does not know who inserted into the Distributed table; give that table the DEFAULT or the constraint, or insert into the shard's table",
+        "a shard cannot compute %s, because it does not know who inserted into the Distributed table; define the DEFAULT or the constraint on the Distributed table, or insert into the shard's table",
         expression.text());
   }
 }

@@ -250,7 +250,7 @@ public final class Concatenation {
     if (sizeBytes > Integer.MAX_VALUE - 2 * Slices.SHORT_BYTES) {
       throw EngineException.of(
           ErrorCode.TOO_LARGE_STRING_SIZE,
-          "strings of one batch exceed 2 GiB; use smaller batches");
+          "strings of one batch exceed 2 GiB; use smaller batches, as with a lower max_block_size");
     }
     byte[] bytes = ScratchArrays.bytes((int) sizeBytes + Slices.SHORT_BYTES);
     int[] offsets = Heap.ints(total + 1);

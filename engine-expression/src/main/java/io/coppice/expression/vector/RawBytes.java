@@ -90,7 +90,7 @@ public final class RawBytes {
     if (sizeBytes > Integer.MAX_VALUE - 32) {
       throw EngineException.of(
           ErrorCode.TOO_LARGE_STRING_SIZE,
-          "strings of one batch exceed 2 GiB; use smaller batches");
+          "strings of one batch exceed 2 GiB; use smaller batches, as with a lower max_block_size");
     }
     return (int) sizeBytes + Long.BYTES;
   }

@@ -107,7 +107,7 @@ public final class ResultVectors {
     if ((long) offsets[rows] + shift > Vectors.MOST_BYTES) {
       throw EngineException.of(
           ErrorCode.TOO_LARGE_STRING_SIZE,
-          "column %s: more than %d elements in one block; use smaller blocks",
+          "column %s: more than %d elements in one block; use smaller blocks, as with a lower max_block_size",
           vector.getName(),
           Vectors.MOST_BYTES);
     }

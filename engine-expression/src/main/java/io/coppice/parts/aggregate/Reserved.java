@@ -40,8 +40,8 @@ public final class Reserved implements AutoCloseable {
     if (!reserveUpTo(sizeBytes)) {
       throw EngineException.of(
           ErrorCode.MEMORY_LIMIT_EXCEEDED,
-          "%s: %d more bytes are needed, which exceeds the memory limit; aggregate fewer"
-              + " groups or rows, or raise the limit",
+          "%s: %d bytes are needed, which exceeds the memory limit; aggregate fewer"
+              + " groups or rows, or raise the limit (for a statement it is max_memory_usage or max_memory_usage_for_user)",
           what,
           sizeBytes);
     }

@@ -408,7 +408,7 @@ final class CreateTableBuilder {
       if (given.storage().isArray() || given.storage().isMap()) {
         throw EngineException.of(
             ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
-            "%s cannot be inside Nullable, which DEFAULT NULL makes it",
+            "%s cannot be inside Nullable, but DEFAULT NULL would make the column Nullable; leave DEFAULT NULL out, or give another default",
             given.text());
       }
       type =

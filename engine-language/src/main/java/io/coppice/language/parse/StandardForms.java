@@ -105,7 +105,7 @@ final class StandardForms {
     if (depth >= MAX_NESTED_QUANTIFIERS) {
       throw EngineException.of(
           ErrorCode.TOO_BIG_AST,
-          "%s: more than %d levels of ANY and ALL",
+          "%s: more than %d levels of ANY and ALL; nest fewer of these comparisons",
           SyntaxErrors.position(comparison.getStart()),
           MAX_NESTED_QUANTIFIERS);
     }

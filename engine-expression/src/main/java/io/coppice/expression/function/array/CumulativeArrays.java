@@ -318,7 +318,7 @@ public final class CumulativeArrays {
     if (!body.type().withoutLowCardinality().equals(type)) {
       throw EngineException.of(
           ErrorCode.TYPE_MISMATCH,
-          "function arrayFold: the lambda returns %s, but the start value is %s; convert it",
+          "function arrayFold: the lambda returns %s, but the start value is %s; convert the start value or the lambda's result, so that both have the same type",
           body.type().text(),
           type.text());
     }

@@ -109,7 +109,7 @@ public final class EffectFunctions {
           if (maxMicros > 0 && seconds > maxMicros / 1e6) {
             throw EngineException.of(
                 ErrorCode.TOO_SLOW,
-                "function %s: %s seconds for one block, more than %s = %d",
+                "function %s: it would sleep %s seconds for one block, more than %s = %d; sleep for less time, or raise that setting",
                 call.name(),
                 seconds,
                 LimitKeys.FUNCTION_SLEEP_MAX_MICROSECONDS_PER_BLOCK,

@@ -302,7 +302,7 @@ public final class PatternFunctions {
       if (bytes[i] == '\\' && ByteScans.isDigit(bytes[++i]) && bytes[i] - '0' > groupCount) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
-            "function %s: the replacement names group %d, but the expression has %d",
+            "function %s: the replacement names group %d, but the regular expression has only %d group(s)",
             call.name(),
             bytes[i] - '0',
             groupCount);
