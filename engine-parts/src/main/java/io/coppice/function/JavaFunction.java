@@ -240,7 +240,7 @@ public final class JavaFunction {
     if (fold.isEmpty() || sizeBytes < 1 || sizeBytes > Integer.MAX_VALUE) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "the function %s cannot have states of %d bytes",
+          "the function %s cannot have states of %d bytes; withStateBytes is only for aggregate functions, and takes 1 to 2147483647",
           name,
           sizeBytes);
     }

@@ -29,7 +29,7 @@ public enum ClientPacket {
     if (number < 0 || number >= values().length) {
       throw EngineException.of(
           ErrorCode.UNKNOWN_PACKET_FROM_CLIENT,
-          "the client sent a packet of type %s, which is not supported",
+          "the client sent a packet of type %s, which is not supported; check that the client uses the native protocol on this port",
           Long.toUnsignedString(number));
     }
     return values()[(int) number];

@@ -48,7 +48,7 @@ record ColumnKinds(Encodings.Kind inner, boolean replicated, boolean detached) {
         if (kinds.replicated || kinds.detached) {
           throw new EngineException(
               ErrorCode.NOT_IMPLEMENTED,
-              "replicated elements of a tuple are not supported; send with enable_lazy_columns_replication = 0");
+              "the block sends an element of a tuple as indexes into its values, which is not supported; send with enable_lazy_columns_replication = 0");
         }
         elements.add(kinds.inner);
       }
@@ -87,7 +87,7 @@ record ColumnKinds(Encodings.Kind inner, boolean replicated, boolean detached) {
   private static EngineException unknown(Object kind) {
     return EngineException.of(
         ErrorCode.INCORRECT_DATA,
-        "the block gives the column the unknown serialization kind %s; if the sender is a newer release, use an older one. Otherwise the data is damaged, so send it again",
+        "the block gives the column the unknown serialization kind %s; if the sender is a newer release, send from an older release. Otherwise the data is damaged, so send it again",
         kind);
   }
 

@@ -164,7 +164,7 @@ final class EngineRules {
     if (arguments.get(0).bare().equals(arguments.get(1).bare())) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "table %s: both columns of its %s engine are %s, expected two",
+          "table %s: both columns of its %s engine are %s, expected two different columns",
           table.name(),
           table.kind(),
           arguments.get(0).text());

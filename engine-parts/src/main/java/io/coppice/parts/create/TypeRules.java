@@ -92,7 +92,7 @@ final class TypeRules {
         && low.bare() != PlainType.UUID) {
       throw EngineException.of(
           ErrorCode.SUSPICIOUS_TYPE_FOR_LOW_CARDINALITY,
-          "%s is slower than %s; use that, or set allow_suspicious_low_cardinality_types = 1",
+          "%s is slower than %s; leave LowCardinality out, or set allow_suspicious_low_cardinality_types = 1",
           type.text(),
           low.inner().text());
     }

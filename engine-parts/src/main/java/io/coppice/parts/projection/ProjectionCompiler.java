@@ -228,7 +228,7 @@ final class ProjectionCompiler {
         || !(function.type() instanceof AggregateType type)) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "%s: the combinators State and Merge are not supported here",
+          "%s: the combinators State and Merge are not supported here; a projection stores states by itself, so call the function without them",
           call.text());
     }
     if (AggregateFunctions.lossy(type)) {

@@ -71,7 +71,7 @@ final class DateTimeValues extends TickValues {
       if (!time.toLocalDateTime().equals(local)) {
         throw EngineException.of(
             ErrorCode.VALUE_IS_OUT_OF_RANGE_OF_DATA_TYPE,
-            "%s does not exist in %s, whose clocks skip it",
+            "%s does not exist in %s, whose clocks skip it; give another local time, or an Instant",
             local,
             zone);
       }

@@ -70,7 +70,7 @@ public final class DroppedParts {
           throw EngineException.of(
               ErrorCode.UNKNOWN_FORMAT_VERSION,
               "%s is damaged, or a newer release wrote it: expected a list of dropped parts in"
-                  + " format version 1",
+                  + " format version 1. If a newer release wrote it, use that release. Otherwise restore the table from a backup. Deleting the file can bring dropped rows back",
               directory.describe(name));
         }
         lists.add(new DroppedParts(name, listed));

@@ -73,7 +73,7 @@ final class ArrowInput extends FilterInputStream {
     if (!Arrays.equals(last, MAGIC)) {
       throw EngineException.of(
           ErrorCode.CANNOT_READ_ALL_DATA,
-          "%s: the Arrow file is truncated: it does not end with the %s of a footer",
+          "%s: the Arrow file is truncated: it does not end with the %s of a footer; get the file again from its source",
           name,
           new String(MAGIC, StandardCharsets.US_ASCII));
     }

@@ -88,7 +88,7 @@ public final class CustomAsRows extends InputStream {
             || layout.settings().is(FormatSetting.CSV_SINGLE_QUOTES))) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "%s: CustomSeparated can only be read with the default quotes of CSV",
+          "%s: CustomSeparated can only be read with the default quotes of CSV; set format_csv_allow_double_quotes = 1 and format_csv_allow_single_quotes = 0",
           name);
     }
     ahead =
@@ -102,7 +102,7 @@ public final class CustomAsRows extends InputStream {
         || after.length + between.length + before.length == 0) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "%s: reading CustomSeparated needs a delimiter of fields, and another one of rows",
+          "%s: reading CustomSeparated needs a delimiter of fields, and another one of rows; set format_custom_field_delimiter and format_custom_row_after_delimiter to different texts that are not empty",
           name);
     }
   }
@@ -125,7 +125,7 @@ public final class CustomAsRows extends InputStream {
     if (layout.style() == Style.QUOTED && format.names()) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "reading %s with the escaping rule Quoted is not supported",
+          "reading %s with the escaping rule Quoted is not supported; choose another format_custom_escaping_rule, or read CustomSeparated without header lines",
           format.text());
     }
     String rows =
