@@ -73,7 +73,7 @@ public abstract class WireReader {
     if (count < 0 || count > most) {
       throw EngineException.of(
           ErrorCode.TOO_LARGE_ARRAY_SIZE,
-          "a packet has %s %s, at most %d are allowed",
+          "the other end of a native protocol connection, or a spool file, announces %s %s, but at most %d are allowed; send fewer. If the sender did not mean to send that much, the data is damaged or is not in the native protocol; check the port, or the file",
           Long.toUnsignedString(count),
           what,
           most);
@@ -92,7 +92,7 @@ public abstract class WireReader {
     if (size < 0 || size > mostBytes) {
       throw EngineException.of(
           ErrorCode.TOO_LARGE_STRING_SIZE,
-          "a packet has %s of %s bytes, at most %d are allowed",
+          "the other end of a native protocol connection, or a spool file, announces %s of %s bytes, but at most %d are allowed; send a shorter text. If the sender did not mean to send that much, the data is damaged or is not in the native protocol; check the port, or the file",
           what,
           Long.toUnsignedString(size),
           mostBytes);

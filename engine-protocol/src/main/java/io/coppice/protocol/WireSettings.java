@@ -66,7 +66,7 @@ public record WireSettings(Map<String, String> values, Set<String> important, Se
     for (String name = in.name(); !name.isEmpty(); name = in.name()) {
       if (++count > MAX_SETTINGS) {
         throw EngineException.of(
-            ErrorCode.TOO_LARGE_ARRAY_SIZE, "a packet has more than %d settings", MAX_SETTINGS);
+            ErrorCode.TOO_LARGE_ARRAY_SIZE, "the other end of a native protocol connection, or a spool file, lists more than %d settings or parameters; send fewer", MAX_SETTINGS);
       }
       leftBytes = Math.max(0, leftBytes - name.length());
       String value;
@@ -86,7 +86,7 @@ public record WireSettings(Map<String, String> values, Set<String> important, Se
       if (leftBytes <= 0) {
         throw EngineException.of(
             ErrorCode.TOO_LARGE_STRING_SIZE,
-            "a packet has more than %d bytes of settings",
+            "the other end of a native protocol connection, or a spool file, lists more than %d bytes of settings or parameters; send fewer or shorter values",
             MAX_TEXT_BYTES);
       }
       values.put(name, value);

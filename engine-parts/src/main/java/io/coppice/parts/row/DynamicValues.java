@@ -88,7 +88,7 @@ final class DynamicValues extends SemiStructuredValues {
     }
     throw EngineException.of(
         ErrorCode.TYPE_MISMATCH,
-        "no type of %s can hold the %s %s",
+        "none of the member types of %s can hold the Java %s %s; convert the value to one of these types, or add a type that fits it to the Variant",
         own,
         value.getClass().getSimpleName(),
         shown(value));

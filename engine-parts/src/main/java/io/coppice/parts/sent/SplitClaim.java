@@ -34,20 +34,19 @@ public record SplitClaim(
     /** The weights and the sharding key. */
     SHARDS("had other shards, weights or another sharding key. Repeat the insert with those"),
     /** A random key. The claim binds if the sender has seeded it, and has changed the token. */
-    SEED("chose its random shards in another way, as Coppice 0.4 does. Check which rows are there"),
+    SEED("chose its random shards in another way, as Coppice 0.4 does. Check which rows the shards have, and insert only the missing ones under a new token"),
     /** The order of a result. */
     BLOCKS(
-        "had other rows in its blocks, because a query or a view lacks ORDER BY ALL. Check which rows are there, skip this check with deduplicate_insert_select = 'enable_even_for_bad_queries'"),
+        "had other rows in its blocks, because a query or a view lacks ORDER BY ALL. Check which rows the table has, and insert only the missing ones under a new token. With deduplicate_insert_select = 'enable_even_for_bad_queries' this check is skipped, which can lose or double rows"),
     /** The sizes of the blocks. */
     SIZES(
-        "had blocks of other sizes. Repeat the insert with the same format and settings,"
-            + " skip this check with deduplicate_insert_select = 'enable_even_for_bad_queries'"),
+        "had blocks of other sizes. Repeat the insert with the same format and settings as that attempt. With deduplicate_insert_select = 'enable_even_for_bad_queries' this check is skipped, which can lose or double rows"),
     /** The sizes of the blocks, whatever their sum. A table derives it for each partition. */
     ROWS(
-        "had rows for other partitions, another number of rows, or blocks of other sizes. Give other rows another token, skip this check with deduplicate_insert_select = 'enable_even_for_bad_queries'"),
+        "had rows for other partitions, another number of rows, or blocks of other sizes. If these are new rows, give them a new insert_deduplication_token. If this is a retry, send the same rows with the same format and settings as that attempt. With deduplicate_insert_select = 'enable_even_for_bad_queries' this check is skipped, which can lose or double rows"),
     /** The partitions of a block. */
     PARTITIONS(
-        "had other partitions, and a materialized view needs whole blocks. Repeat it unchanged");
+        "had other partitions, and a materialized view needs whole blocks. Repeat the earlier attempt unchanged");
 
     private final String advice;
 
@@ -58,8 +57,7 @@ public record SplitClaim(
     public EngineException refusal() {
       return EngineException.of(
           ErrorCode.DUPLICATE_DATA_PART,
-          "the retry could lose or double rows: an earlier attempt %s, or store all rows"
-              + " again with deduplicate_insert = 'disable', which doubles some",
+          "the retry could lose or double rows: an earlier attempt %s. With deduplicate_insert = 'disable' all rows are stored again, which doubles some",
           advice);
     }
   }
