@@ -128,7 +128,7 @@ final class WebResponse extends BufferedParts {
       if (!timeout.isZero() && waitedMillis >= timeout.toMillis()) {
         throw EngineException.of(
             ErrorCode.SOCKET_TIMEOUT,
-            "can't read %s: the server sent nothing for %s, %d ms",
+            "can't read %s: the server sent nothing for %s, %d ms; try again, or raise that setting",
             name,
             ServerKeys.HTTP_RECEIVE_TIMEOUT,
             timeout.toMillis());

@@ -321,8 +321,7 @@ final class AlterBinder {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
           "with standard_sql, %s needs a check of rows that only other servers of the"
-              + " Replicated database have; set %s = 1 to skip the check, which can leave rows"
-              + " that violate it",
+              + " Replicated database have. Create a new table with the columns that you want, and copy the rows into it with INSERT SELECT. With %s = 1 the check is skipped, so existing rows can change their values, or get values that are too long",
           what,
           ChangeKeys.COPPICE_ALLOW_VALUE_LOSS);
     }
