@@ -807,9 +807,8 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
               + " materialized view that needs whole blocks, such as one with LIMIT or HAVING,"
               + " would count them again; %s",
           stored
-              ? "the table has stored the other rows, but its views lack them. Add them to"
-                  + " the views' target tables with INSERT SELECT"
-              : "nothing was stored. Repeat that insert unchanged and send new rows separately, or set deduplicate_insert = 'disable' to store all rows again");
+              ? "the table has stored the other rows, but its views lack them. Add those rows to the views' target tables with INSERT SELECT"
+              : "nothing was stored. To retry the earlier insert, send exactly its rows again. Send new rows in a separate insert. With deduplicate_insert = 'disable' all rows are stored again, which doubles those that the table already has");
     }
     if (!earlier.ofOthers().containsAll(leftOut)) {
       throw PartIds.overtaken();

@@ -337,8 +337,9 @@ public record Dependents(
       if (needed.contains(name)) {
         throw EngineException.of(
             ErrorCode.HAVE_DEPENDENT_OBJECTS,
-            "can't drop or rename %s: %s uses it; drop or change that first",
+            "can't drop or rename %s: %s uses it; first drop or change %s",
             name.text(),
+            user,
             user);
       }
     }

@@ -731,7 +731,7 @@ public final class PartIntake {
           throw EngineException.of(
               ErrorCode.NOT_IMPLEMENTED,
               "the part does not store column %s, and another replica may have changed that"
-                  + " column's default since the DETACH; set %s = 1 to give the rows the current default",
+                  + " column's default since the DETACH. Insert the part's rows again from their source. With %s = 1 the part is attached, and its rows get the current default, which may differ from their former values",
               column.name(),
               ChangeKeys.COPPICE_ALLOW_VALUE_LOSS);
         }
@@ -899,7 +899,7 @@ public final class PartIntake {
       throw EngineException.of(
           ErrorCode.ALTER_OF_COLUMN_IS_FORBIDDEN,
           "while it was detached, the part missed an ALTER that recomputed column %s,"
-              + " which now %s; set %s = 1 to attach it with its old values",
+              + " which now %s. Insert the part's rows again from their source. With %s = 1 the part is attached, but keeps the outdated values of that column",
           column.name(),
           obstacle.get(),
           ChangeKeys.COPPICE_ALLOW_VALUE_LOSS);
@@ -982,7 +982,7 @@ public final class PartIntake {
             ErrorCode.INCOMPATIBLE_COLUMNS,
             "the part has a column %s that the table lacks, and lacks the table's column %s"
                 + " of the same type. If the column was renamed, rename it back until the part is"
-                + " attached. Otherwise ADD COLUMN %s until then",
+                + " attached. Otherwise run ADD COLUMN %s, attach the part, and drop that column again",
             name,
             column.name(),
             name);

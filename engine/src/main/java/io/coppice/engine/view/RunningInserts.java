@@ -166,7 +166,7 @@ public final class RunningInserts {
     if (closed.contains(table)) {
       throw EngineException.of(
           ErrorCode.TABLE_IS_READ_ONLY,
-          "table %s is being replaced by a query that reads it, and would lose this change; repeat it when that has ended",
+          "table %s is being replaced by a query that reads it, and would lose this change; repeat the change when the table has been replaced",
           table.name().text());
     }
     counts.merge(table, 1, Integer::sum);

@@ -371,7 +371,7 @@ public final class ViewDefinitions {
     } catch (IOException e) {
       throw new EngineException(
           ErrorCode.CANNOT_READ_FROM_FILE_DESCRIPTOR,
-          "the view's query can't be planned: " + IoFailures.describe(e),
+          "can't determine the columns of the view's query, because a table or file that the query uses can't be read: " + IoFailures.describe(e) + ". Check the disk or the server that holds the data, and run the statement again",
           e);
     }
   }
@@ -490,7 +490,7 @@ public final class ViewDefinitions {
                 && needs(reader, query.get(), table, column)) {
               throw EngineException.of(
                   ErrorCode.ALTER_OF_COLUMN_IS_FORBIDDEN,
-                  "table %s: %s: %s reads the column; change or detach that first",
+                  "table %s: %s: %s reads the column; first change or detach the view or dictionary that reads it",
                   table.name().text(),
                   command.text(),
                   reader.name().text());
