@@ -93,7 +93,13 @@ public final class Keeper implements AutoCloseable {
       keeper = new Keeper(reader, tampering, time);
     } catch (IOException e) {
       throw new EngineException(
-          ErrorCode.KEEPER_EXCEPTION, "cannot start the keeper in " + reader.path() + ": " + e + "; check the directory's permissions and its disk, and start the keeper again", e);
+          ErrorCode.KEEPER_EXCEPTION,
+          "cannot start the keeper in "
+              + reader.path()
+              + ": "
+              + e
+              + "; check the directory's permissions and its disk, and start the keeper again",
+          e);
     }
     if (keeper.failure.isDone()) {
       keeper.close();

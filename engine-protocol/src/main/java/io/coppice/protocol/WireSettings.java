@@ -66,7 +66,9 @@ public record WireSettings(Map<String, String> values, Set<String> important, Se
     for (String name = in.name(); !name.isEmpty(); name = in.name()) {
       if (++count > MAX_SETTINGS) {
         throw EngineException.of(
-            ErrorCode.TOO_LARGE_ARRAY_SIZE, "the other end of a native protocol connection, or a spool file, lists more than %d settings or parameters; send fewer", MAX_SETTINGS);
+            ErrorCode.TOO_LARGE_ARRAY_SIZE,
+            "the other end of a native protocol connection, or a spool file, lists more than %d settings or parameters; send fewer",
+            MAX_SETTINGS);
       }
       leftBytes = Math.max(0, leftBytes - name.length());
       String value;

@@ -118,7 +118,11 @@ public final class DdlQueue {
       running.set(new Running(node, threads));
     } catch (IOException e) {
       throw new EngineException(
-          ErrorCode.CANNOT_OPEN_FILE, "can't start the DDL worker, which runs ON CLUSTER statements: " + IoFailures.describe(e) + ". Check the disk and the permissions of the data directory, and start again", e);
+          ErrorCode.CANNOT_OPEN_FILE,
+          "can't start the DDL worker, which runs ON CLUSTER statements: "
+              + IoFailures.describe(e)
+              + ". Check the disk and the permissions of the data directory, and start again",
+          e);
     } finally {
       if (running.get() == null) {
         databases.stop();

@@ -29,7 +29,8 @@ final class TextReader {
     } catch (CharacterCodingException e) {
       throw new EngineException(
           ErrorCode.CANNOT_PARSE_INPUT_ASSERTION_FAILED,
-          name + ": not a text in UTF-8; the file is damaged, so restore the part from a replica or a backup",
+          name
+              + ": not a text in UTF-8; the file is damaged, so restore the part from a replica or a backup",
           e);
     }
   }

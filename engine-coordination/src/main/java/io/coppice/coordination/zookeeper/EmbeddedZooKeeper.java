@@ -59,7 +59,13 @@ public final class EmbeddedZooKeeper implements AutoCloseable {
     } catch (IOException e) {
       throw new EngineException(
           ErrorCode.KEEPER_EXCEPTION,
-          "can't start ZooKeeper in " + directory + " at " + address + ": " + e + "; check that the directory is writable and that the port is free",
+          "can't start ZooKeeper in "
+              + directory
+              + " at "
+              + address
+              + ": "
+              + e
+              + "; check that the directory is writable and that the port is free",
           e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -65,7 +65,9 @@ final class TlsStores implements AutoCloseable {
     } catch (IOException | GeneralSecurityException e) {
       throw new EngineException(
           ErrorCode.INVALID_CONFIG_PARAMETER,
-          "can't use the TLS key store or trust store for ZooKeeper: " + e + "; check the paths and passwords of both stores in the ZooKeeper settings",
+          "can't use the TLS key store or trust store for ZooKeeper: "
+              + e
+              + "; check the paths and passwords of both stores in the ZooKeeper settings",
           e);
     }
   }

@@ -320,7 +320,8 @@ final class DdlSteps {
           new EngineException(
               ErrorCode.CANNOT_WRITE_TO_FILE_DESCRIPTOR,
               "can't read or write the record of which ON CLUSTER statements this host has run: "
-                  + e + "; check this host's disk. The statement may have taken effect here, so check before you repeat it",
+                  + e
+                  + "; check this host's disk. The statement may have taken effect here, so check before you repeat it",
               e));
     }
   }

@@ -458,7 +458,9 @@ final class DdlWorker {
     if (needsZooKeeper && !live.getAsBoolean() && outage.isPresent()) {
       throw new EngineException(
           ErrorCode.TABLE_IS_READ_ONLY,
-          "the table is read-only for now: " + outage.get().getMessage() + "; try again when this server reaches ZooKeeper",
+          "the table is read-only for now: "
+              + outage.get().getMessage()
+              + "; try again when this server reaches ZooKeeper",
           outage.get());
     }
   }

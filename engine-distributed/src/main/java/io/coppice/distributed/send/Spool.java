@@ -277,7 +277,8 @@ public final class Spool {
           ErrorCode.UNKNOWN_STATUS_OF_INSERT,
           Destination.masked(
               "the rows are queued for the shards, but may not survive a power cut: "
-                  + IoFailures.describe(e) + "; check the disk. The queued rows are still sent, so repeating the insert may double them"),
+                  + IoFailures.describe(e)
+                  + "; check the disk. The queued rows are still sent, so repeating the insert may double them"),
           e);
     }
   }

@@ -53,7 +53,8 @@ public final class LikeMatcher {
         skipped++;
       } else if (c == '\\' && i + 1 == pattern.length) {
         throw EngineException.of(
-            ErrorCode.CANNOT_PARSE_ESCAPE_SEQUENCE, "LIKE: the pattern ends with a backslash; to match a backslash, double it in the pattern");
+            ErrorCode.CANNOT_PARSE_ESCAPE_SEQUENCE,
+            "LIKE: the pattern ends with a backslash; to match a backslash, double it in the pattern");
       } else {
         literal[size++] = c == '\\' && "%_\\".indexOf(pattern[i + 1]) >= 0 ? pattern[++i] : c;
       }

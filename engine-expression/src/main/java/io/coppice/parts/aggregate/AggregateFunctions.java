@@ -237,7 +237,10 @@ public final class AggregateFunctions {
             parameter.startsWith("'") ? Quoted.value(parameter) : new BigDecimal(parameter));
       } catch (NumberFormatException e) {
         throw new EngineException(
-            ErrorCode.NOT_IMPLEMENTED, type.text() + ": such parameters are not supported yet; each parameter must be a number or a string", e);
+            ErrorCode.NOT_IMPLEMENTED,
+            type.text()
+                + ": such parameters are not supported yet; each parameter must be a number or a string",
+            e);
       }
     }
     return numbers;

@@ -211,7 +211,8 @@ public final class Node {
               + ":"
               + wanted.getPort()
               + ": "
-              + bound.cause() + "; check that the port is free, and that the address belongs to this host",
+              + bound.cause()
+              + "; check that the port is free, and that the address belongs to this host",
           bound.cause());
     }
     return new InetSocketAddress(

@@ -34,7 +34,8 @@ public record SplitClaim(
     /** The weights and the sharding key. */
     SHARDS("had other shards, weights or another sharding key. Repeat the insert with those"),
     /** A random key. The claim binds if the sender has seeded it, and has changed the token. */
-    SEED("chose its random shards in another way, as Coppice 0.4 does. Check which rows the shards have, and insert only the missing ones under a new token"),
+    SEED(
+        "chose its random shards in another way, as Coppice 0.4 does. Check which rows the shards have, and insert only the missing ones under a new token"),
     /** The order of a result. */
     BLOCKS(
         "had other rows in its blocks, because a query or a view lacks ORDER BY ALL. Check which rows the table has, and insert only the missing ones under a new token. With deduplicate_insert_select = 'enable_even_for_bad_queries' this check is skipped, which can lose or double rows"),

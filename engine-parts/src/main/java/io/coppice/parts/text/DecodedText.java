@@ -186,7 +186,12 @@ public final class DecodedText extends InputStream {
       return decoded.read(into, from, count);
     } catch (CharacterCodingException e) {
       throw new EngineException(
-          ErrorCode.INCORRECT_DATA, name + " begins as " + charset + ", but is cut or damaged; get it again from its source, or convert it to UTF-8", e);
+          ErrorCode.INCORRECT_DATA,
+          name
+              + " begins as "
+              + charset
+              + ", but is cut or damaged; get it again from its source, or convert it to UTF-8",
+          e);
     }
   }
 

@@ -89,7 +89,9 @@ public final class ArrowStreamInput implements BatchReader {
     for (Field field : fields) {
       if (!seen.add(field.getName())) {
         throw EngineException.of(
-            ErrorCode.DUPLICATE_COLUMN, "two columns named %s are not supported; rename one of them in the Arrow data", field.getName());
+            ErrorCode.DUPLICATE_COLUMN,
+            "two columns named %s are not supported; rename one of them in the Arrow data",
+            field.getName());
       }
     }
     return fields;

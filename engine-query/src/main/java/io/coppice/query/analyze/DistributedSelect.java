@@ -200,7 +200,12 @@ final class DistributedSelect {
       try {
         return analysis.explaining() || !connected().hasClassicShard();
       } catch (IOException e) {
-        throw new EngineException(ErrorCode.NETWORK_ERROR, "the shards can't be reached: " + e + ". Check that the servers in system.clusters are running and reachable, and try again", e);
+        throw new EngineException(
+            ErrorCode.NETWORK_ERROR,
+            "the shards can't be reached: "
+                + e
+                + ". Check that the servers in system.clusters are running and reachable, and try again",
+            e);
       }
     }
 

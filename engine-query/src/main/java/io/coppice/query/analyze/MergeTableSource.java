@@ -171,7 +171,9 @@ final class MergeTableSource extends DeclaredSource {
   private static EngineException unreadable(IOException cause) {
     return new EngineException(
         ErrorCode.CANNOT_READ_FROM_FILE_DESCRIPTOR,
-        "one of the tables that the Merge table reads can't be opened: " + IoFailures.describe(cause) + ". Check the disk or the server that holds that table before you retry",
+        "one of the tables that the Merge table reads can't be opened: "
+            + IoFailures.describe(cause)
+            + ". Check the disk or the server that holds that table before you retry",
         cause);
   }
 

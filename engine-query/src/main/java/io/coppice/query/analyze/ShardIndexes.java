@@ -64,7 +64,9 @@ final class ShardIndexes {
     } catch (IOException e) {
       throw new EngineException(
           ErrorCode.NETWORK_ERROR,
-          "can't read the definition of the shards' table, which a text search needs: " + e + ". Check that the shards are running and reachable, and try again",
+          "can't read the definition of the shards' table, which a text search needs: "
+              + e
+              + ". Check that the shards are running and reachable, and try again",
           e);
     }
     return text;

@@ -635,7 +635,9 @@ public final class Subqueries implements AutoCloseable {
   static EngineException failed(IOException e) {
     return new EngineException(
         ErrorCode.CANNOT_READ_FROM_FILE_DESCRIPTOR,
-        "a subquery can't read its data: " + IoFailures.describe(e) + ". Check the disk or the server that holds the data before you retry",
+        "a subquery can't read its data: "
+            + IoFailures.describe(e)
+            + ". Check the disk or the server that holds the data before you retry",
         e);
   }
 

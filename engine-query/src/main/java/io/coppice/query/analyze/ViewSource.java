@@ -174,7 +174,9 @@ final class ViewSource extends QuerySource {
   private static EngineException unplannable(IOException cause) {
     return new EngineException(
         ErrorCode.CANNOT_READ_FROM_FILE_DESCRIPTOR,
-        "a table or file that the view's query uses can't be read: " + IoFailures.describe(cause) + ". Check the disk or the server that holds the data before you retry",
+        "a table or file that the view's query uses can't be read: "
+            + IoFailures.describe(cause)
+            + ". Check the disk or the server that holds the data before you retry",
         cause);
   }
 

@@ -139,7 +139,9 @@ public final class SetOverflow implements ValueSet.Overflow, AutoCloseable {
   private static EngineException unreadable(IOException e) {
     return new EngineException(
         ErrorCode.CANNOT_READ_FROM_FILE_DESCRIPTOR,
-        "the query's temporary file for IN or a similar set can't be read: " + IoFailures.describe(e) + ". Check the disk for temporary files, and run the query again",
+        "the query's temporary file for IN or a similar set can't be read: "
+            + IoFailures.describe(e)
+            + ". Check the disk for temporary files, and run the query again",
         e);
   }
 

@@ -112,7 +112,11 @@ public final class OutputFiles {
       }
       throw new EngineException(
           ErrorCode.CANNOT_WRITE_TO_FILE_DESCRIPTOR,
-          "can't write " + file + ": " + e.getMessage() + "; the file is incomplete. Check the disk and its free space, and write the whole file again",
+          "can't write "
+              + file
+              + ": "
+              + e.getMessage()
+              + "; the file is incomplete. Check the disk and its free space, and write the whole file again",
           e);
     }
     return count;

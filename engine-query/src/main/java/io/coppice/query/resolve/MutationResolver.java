@@ -251,7 +251,9 @@ public final class MutationResolver {
     } catch (IOException e) {
       throw new EngineException(
           ErrorCode.CANNOT_READ_FROM_FILE_DESCRIPTOR,
-          "a subquery can't read its data: " + IoFailures.describe(e) + ". Check the disk or the server that holds the data before you retry",
+          "a subquery can't read its data: "
+              + IoFailures.describe(e)
+              + ". Check the disk or the server that holds the data before you retry",
           e);
     }
     bytes += listBytes;

@@ -70,7 +70,11 @@ final class ProjectionChoice {
     } catch (IOException e) {
       throw new EngineException(
           ErrorCode.CANNOT_READ_FROM_FILE_DESCRIPTOR,
-          "the indexes of table " + table.name() + " can't be read: " + IoFailures.describe(e) + ". Check the disk and retry; if this repeats, run CHECK TABLE",
+          "the indexes of table "
+              + table.name()
+              + " can't be read: "
+              + IoFailures.describe(e)
+              + ". Check the disk and retry; if this repeats, run CHECK TABLE",
           e);
     }
   }

@@ -77,7 +77,11 @@ final class DiskStore implements AccessStore {
     } catch (IOException e) {
       throw new EngineException(
           ErrorCode.CANNOT_OPEN_FILE,
-          "can't read the users in " + path() + ": " + IoFailures.describe(e) + ". Check the disk and the permissions of that path, and retry",
+          "can't read the users in "
+              + path()
+              + ": "
+              + IoFailures.describe(e)
+              + ". Check the disk and the permissions of that path, and retry",
           e);
     }
   }

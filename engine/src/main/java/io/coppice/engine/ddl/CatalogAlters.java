@@ -88,7 +88,9 @@ record CatalogAlters(
           ErrorCode.CANNOT_READ_FROM_FILE_DESCRIPTOR,
           "can't read the file that tracks the renamed tables of view "
               + view.name().text()
-              + ": " + IoFailures.describe(e) + ". Check the disk and the file's permissions, and retry",
+              + ": "
+              + IoFailures.describe(e)
+              + ". Check the disk and the file's permissions, and retry",
           e);
     }
   }

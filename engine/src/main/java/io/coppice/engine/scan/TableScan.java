@@ -99,7 +99,9 @@ public final class TableScan {
     } catch (IOException e) {
       throw new EngineException(
           ErrorCode.CANNOT_OPEN_FILE,
-          "can't read a table's definition: " + IoFailures.describe(e) + ". Check that this process can read the table's files, and create the scan again",
+          "can't read a table's definition: "
+              + IoFailures.describe(e)
+              + ". Check that this process can read the table's files, and create the scan again",
           e);
     }
   }

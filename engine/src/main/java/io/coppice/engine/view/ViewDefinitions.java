@@ -371,7 +371,9 @@ public final class ViewDefinitions {
     } catch (IOException e) {
       throw new EngineException(
           ErrorCode.CANNOT_READ_FROM_FILE_DESCRIPTOR,
-          "can't determine the columns of the view's query, because a table or file that the query uses can't be read: " + IoFailures.describe(e) + ". Check the disk or the server that holds the data, and run the statement again",
+          "can't determine the columns of the view's query, because a table or file that the query uses can't be read: "
+              + IoFailures.describe(e)
+              + ". Check the disk or the server that holds the data, and run the statement again",
           e);
     }
   }

@@ -190,7 +190,9 @@ public final class SplitFunctions {
     Regex regex = Regex.of(call.constantBytes(1));
     if (regex.groupCount() < leastGroups) {
       throw EngineException.of(
-          ErrorCode.BAD_ARGUMENTS, "function %s: the regular expression has no group; put the part to extract in parentheses", call.name());
+          ErrorCode.BAD_ARGUMENTS,
+          "function %s: the regular expression has no group; put the part to extract in parentheses",
+          call.name());
     }
     return regex;
   }
