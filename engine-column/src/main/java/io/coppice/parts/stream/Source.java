@@ -180,7 +180,7 @@ public abstract class Source implements AutoCloseable {
     if (count < 0 || count > most) {
       throw EngineException.of(
           ErrorCode.TOO_LARGE_ARRAY_SIZE,
-          "%s: found %s %s, but at most %s can be read at once; the data is damaged, or the block is too large",
+          "%s: found %s %s, but at most %s can be read at once; the data is damaged, or the block is too large. If a client sent the data, send smaller blocks. If it is stored, check it with CHECK TABLE",
           place(),
           Long.toUnsignedString(count),
           what,

@@ -293,7 +293,9 @@ final class BaseFunctions {
             .resolve(new Call(name, refused ? List.of() : parameters, List.copyOf(types), states));
     if (refused) {
       throw EngineException.of(
-          ErrorCode.NOT_IMPLEMENTED, "%s: parameters of this function are not supported yet", name);
+          ErrorCode.NOT_IMPLEMENTED,
+          "%s: parameters of this function are not supported yet; write name(arguments) instead of name(parameters)(arguments)",
+          name);
     }
     return resolved;
   }

@@ -134,7 +134,7 @@ public final class ClusterKeys {
               "DistributedProductMode",
               "deny|local|global|allow",
               "What the shards do with a Distributed table inside IN or JOIN: deny refuses"
-                  + " it, local reads each shard's own table, global adds GLOBAL, and allow lets"
+                  + " it, local reads each shard's own table, global reads it once and sends the rows to all shards, and allow lets"
                   + " each shard query all shards.")
           .refusing(ErrorCode.UNKNOWN_DISTRIBUTED_PRODUCT_MODE)
           .with(CHANGES_CLAUSES, CHANGES_ROWS);

@@ -151,7 +151,10 @@ public final class JsonWhole {
         String column = fields.get("name");
         if (columns.put(column, fields.get("type")) != null) {
           throw EngineException.of(
-              ErrorCode.INCORRECT_DATA, "%s: column %s is described twice", name, column);
+              ErrorCode.INCORRECT_DATA,
+              "%s: column %s is described twice in the input's \"meta\" list; remove one of the two entries",
+              name,
+              column);
         }
         cursor.skipSpace();
         cursor.accept(',');

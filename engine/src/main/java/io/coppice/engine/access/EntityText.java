@@ -119,6 +119,8 @@ final class EntityText {
   private static EngineException wrong(String expected) {
     return new EngineException(
         ErrorCode.INCORRECT_ACCESS_ENTITY_DEFINITION,
-        "the stored definition is malformed: expected " + expected);
+        "the stored definition of a user, role, profile, policy or quota is malformed: expected "
+            + expected
+            + ". Restore it from a backup, or delete it and create it again");
   }
 }
