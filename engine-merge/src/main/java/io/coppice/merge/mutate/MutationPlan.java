@@ -390,7 +390,8 @@ record MutationPlan(
       List<RowStep.Value> values = new ArrayList<>();
       for (CreateTable.Assignment assignment : assignments) {
         ColumnDefinition column = updated(assignment.column());
-        values.add(value(column, Optional.of(assignment.expression())));
+        Expression stored = ExpressionCompiler.stored(assignment.expression(), column.type());
+        values.add(value(column, Optional.of(stored)));
         written.put(column.name(), column);
       }
       steps.add(new RowStep.Assign(Optional.empty(), values));
@@ -401,9 +402,8 @@ record MutationPlan(
      * NULL stays bare: the values that a column had lie under it then, as ClickHouse leaves them.
      */
     private Expression converted(Expression given, DataType type) {
-      boolean nothing =
-          compiler.compile(given).constantValue().filter(value -> value.isNull(0)).isPresent();
-      if (nothing && type.storage().nullable()) {
+      if (type.storage().nullable()
+          && compiler.compile(given).constantValue().filter(value -> value.isNull(0)).isPresent()) {
         return new Literal.NullLiteral();
       }
       Expression converted = ExpressionCompiler.stored(given, type);

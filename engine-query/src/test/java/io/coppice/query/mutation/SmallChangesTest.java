@@ -99,6 +99,33 @@ class SmallChangesTest {
     assertThat(sql(steps[1].replace("$part", sql(part)) + "; " + rows)).isEqualTo(expected);
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"10 / (v - 5) = 10", "k = 6 AND 10 / (v - 5) > 0", "60 / (v - 5) IN (60)"})
+  void aDeletedRowDoesNotFailTheConditionOfAPatch(String condition) throws IOException {
+    sql(CREATE + "; SET standard_sql = 1; DELETE FROM t WHERE k = 5");
+    String changed = "SELECT k FROM t WHERE s = '%s'";
+    assertThat(sql("UPDATE t SET s = 'a' WHERE " + condition + "; " + changed.formatted("a")))
+        .isEqualTo("6");
+    time.advance(Duration.ofMinutes(1));
+    work(); // the part itself now marks the deleted row
+    assertThat(patchCount()).isZero();
+    assertThat(sql("UPDATE t SET s = 'b' WHERE " + condition + "; " + changed.formatted("b")))
+        .isEqualTo("6");
+    assertThat(patchCount()).isOne();
+    assertThat(sql("UPDATE t SET v = 0 WHERE k = 5; SELECT count(*) FROM t")).isEqualTo("1999");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "BEGIN; "})
+  void aPatchRefusesAValueOutsideItsColumnAsAMutationDoes(String begin) throws IOException {
+    sql(CREATE);
+    assertThatThrownBy(() -> sql(begin + "UPDATE t SET v = k * 1e30 WHERE k = 5"))
+        .hasMessageContaining("outside the range of Int64");
+    session = new Session(engine);
+    assertThat(sql("SELECT v FROM t WHERE k = 5")).isEqualTo("5");
+  }
+
   private static void finish(BackgroundTask task) throws IOException {
     try (task) {
       for (boolean more = true; more; ) {
