@@ -10,6 +10,8 @@ import io.coppice.engine.table.RowIdCheck;
 import io.coppice.engine.table.TableState;
 import io.coppice.expression.compile.Effects;
 import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Alter;
 import io.coppice.merge.mutate.UpdatedRows;
@@ -36,6 +38,9 @@ import org.apache.arrow.vector.VectorSchemaRoot;
  * and rewrites the other parts in which it finds any. Confined to one thread.
  */
 final class RowChange {
+  /** Their results are conditions as they are. AND would make one of any number. */
+  private static final Set<String> TESTS = Set.of("equals", "in", "and", "or");
+
   private final TableWrites writes;
   private final TableState table;
   private final Alter.Command command;
@@ -120,7 +125,23 @@ final class RowChange {
   }
 
   private Scan matching(HeldTable rows, Predicate<PartName> parts) {
-    return rows.scan(parts).in(surroundings).where(condition).asWritten(true);
+    return rows.scan(parts).in(surroundings).where(ofExistingRows(condition)).asWritten(true);
+  }
+
+  /**
+   * A condition without the guard {@code _row_exists AND} of standard SQL. A rewrite needs it, but
+   * a scan drops the deleted rows by itself before anything that could fail.
+   */
+  private Expression ofExistingRows(Expression guarded) {
+    return guarded instanceof FunctionCall call
+            && call.name().equals("and")
+            && call.arguments().size() == 2
+            && call.arguments().get(0).equals(Identifier.of(VirtualColumns.ROW_EXISTS))
+            && call.arguments().get(1).bare() instanceof FunctionCall test
+            && TESTS.contains(test.name())
+            && writes.definition().column(VirtualColumns.ROW_EXISTS).isEmpty()
+        ? call.arguments().get(1)
+        : guarded;
   }
 
   private long rewrite(Predicate<PartName> meant, Optional<UpdatedRows> update) throws IOException {
