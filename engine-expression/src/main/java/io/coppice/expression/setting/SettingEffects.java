@@ -76,7 +76,8 @@ public final class SettingEffects {
     return zoneDiffers || zoneRenamed || !differing.isEmpty();
   }
 
-  private boolean mayAffect(Expression expression) {
+  /** False if an expression surely has the same values. It is not compiled for the answer. */
+  public boolean mayAffect(Expression expression) {
     return zoneDiffers || !differing.isEmpty() || (zoneRenamed && showsZoneName(expression));
   }
 

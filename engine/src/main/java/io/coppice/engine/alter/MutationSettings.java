@@ -140,7 +140,7 @@ public final class MutationSettings {
   }
 
   private Optional<Expression> withZone(Expression whole, Optional<String> column) {
-    if (!ofZone.any()) {
+    if (!ofZone.mayAffect(whole)) {
       return Optional.of(whole);
     }
     if (ExpressionCompiler.of(types).in(session).compileParts(whole).values().stream()
