@@ -55,37 +55,26 @@ final class BlockWriter implements AutoCloseable {
   private final SkipIndexes skipIndexes;
   private final TtlTimes ttl;
   private final InsertedProjections projections;
-  private final PartWriter writer;
+  private PartWriter writer;
   private Optional<String> staging = Optional.empty();
   private Optional<SyncedFiles> synced = Optional.empty();
   private Optional<Placement> placement = Optional.empty();
   private Optional<PartitionHasher> hasher = Optional.empty();
   private Syncs syncs = Syncs.AT_ONCE;
   private boolean keepsEmpty;
-  private final Workers workers;
-  private final Optional<BlockFold> fold;
-  private final Optional<PatchParts> patch;
+  private Workers workers = Workers.NONE;
+  private Optional<BlockFold> fold = Optional.empty();
+  private Optional<PatchParts> patch = Optional.empty();
 
   /**
    * @param disk in whose root parts are put
    * @param compiler over the stored columns, for keys
-   * @param fold what rows go through before they are written
-   * @param patch what the parts are of, if they are patch parts
    */
   BlockWriter(
-      TableDefinition table,
-      Disk disk,
-      ExpressionCompiler compiler,
-      BufferAllocator allocator,
-      Workers workers,
-      Optional<BlockFold> fold,
-      Optional<PatchParts> patch) {
-    this.fold = fold;
-    this.patch = patch;
+      TableDefinition table, Disk disk, ExpressionCompiler compiler, BufferAllocator allocator) {
     this.table = table;
     this.disk = disk;
     this.allocator = allocator;
-    this.workers = workers;
     this.columns = table.storedColumns();
 
     this.keys = new TableKeys(table, compiler);
@@ -172,6 +161,23 @@ final class BlockWriter implements AutoCloseable {
         }
       }
     }
+  }
+
+  /** The threads that write the next blocks. */
+  void on(Workers given) {
+    writer.close();
+    workers = given;
+    writer = new PartWriter(allocator, workers);
+  }
+
+  /** What rows go through before they are written. */
+  void folding(BlockFold given) {
+    fold = Optional.of(given);
+  }
+
+  /** Says that the parts are patch parts, and what they are of. */
+  void patching(PatchParts given) {
+    patch = Optional.of(given);
   }
 
   /** The prefix under which the parts of the next blocks are left, if any. */

@@ -81,15 +81,12 @@ public final class PartBuilder implements AutoCloseable {
   private final InputColumns input;
   private final List<ColumnDefinition> columns;
   private final List<DataType> types;
-  private final ExpressionCompiler forKeys;
   private final RowChecks checks;
   private final List<WrittenPart> written = new ArrayList<>();
   private final BlockGatherer gatherer;
-  private BlockWriter writer;
+  private final BlockWriter writer;
   private Optional<String> staging = Optional.empty();
   private Optional<SyncedFiles> synced = Optional.empty();
-  private Optional<BlockFold> fold = Optional.empty();
-  private Optional<PatchParts> patch = Optional.empty();
   private Optional<Placement> placement = Optional.empty();
   private Workers workers = Workers.NONE;
   private Syncs syncs = Syncs.AT_ONCE;
@@ -166,8 +163,8 @@ public final class PartBuilder implements AutoCloseable {
     Map<String, DataType> schema = new LinkedHashMap<>();
     columns.forEach(c -> schema.put(c.name(), c.type()));
     ExpressionCompiler compiler = ExpressionCompiler.of(schema).in(surroundings);
-    this.forKeys = compiler.in(surroundings.with(Map.of())).forKeys();
-    this.writer = new BlockWriter(table, disk, forKeys, allocator, workers, fold, patch);
+    ExpressionCompiler forKeys = compiler.in(surroundings.with(Map.of())).forKeys();
+    this.writer = new BlockWriter(table, disk, forKeys, allocator);
     this.input = new InputColumns(table, surroundings, allocator);
     this.checks = new RowChecks(table, compiler);
     this.gatherer = new BlockGatherer(this::accumulator, allocator, this::writeBlock);
@@ -205,9 +202,8 @@ public final class PartBuilder implements AutoCloseable {
    */
   public PartBuilder on(Executor executor, int threads) {
     Check.argument(threads > 0, "the number of threads is %s, expected 1 or more", threads);
-    writer.close();
     workers = threads > 1 ? new Workers(executor, threads) : Workers.NONE;
-    writer = new BlockWriter(table, disk, forKeys, allocator, workers, fold, patch);
+    writer.on(workers);
     gatherer.on(workers);
     return this;
   }
@@ -230,9 +226,7 @@ public final class PartBuilder implements AutoCloseable {
    * parts have level 1 then; there is none where no row is left.
    */
   public PartBuilder folding(BlockFold given) {
-    writer.close();
-    fold = Optional.of(given);
-    writer = new BlockWriter(table, disk, forKeys, allocator, workers, fold, patch);
+    writer.folding(given);
     return this;
   }
 
@@ -242,9 +236,7 @@ public final class PartBuilder implements AutoCloseable {
    * @param given whose table is the builder's
    */
   public PartBuilder patching(PatchParts given) {
-    writer.close();
-    patch = Optional.of(given);
-    writer = new BlockWriter(table, disk, forKeys, allocator, workers, fold, patch);
+    writer.patching(given);
     return this;
   }
 

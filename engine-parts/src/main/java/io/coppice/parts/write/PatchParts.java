@@ -146,13 +146,7 @@ public record PatchParts(TableDefinition table, long version) {
         "concat",
         new Literal.StringLiteral("patch-" + hash + "-"),
         FunctionCall.of(
-            "substring",
-            part,
-            Literal.IntegerLiteral.of(1),
-            FunctionCall.operator(
-                "minus",
-                FunctionCall.of("position", part, new Literal.StringLiteral("_")),
-                Literal.IntegerLiteral.of(1))));
+            "substringIndex", part, new Literal.StringLiteral("_"), Literal.IntegerLiteral.of(1)));
   }
 
   /**
