@@ -13,6 +13,7 @@ import io.coppice.query.plan.PlanNode;
 import io.coppice.query.plan.Source;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -83,15 +84,21 @@ record DetachedPlan(PlanNode root) {
     if (node instanceof PlanNode.Read read) {
       return lookups.indexOf(read.source()).isPresent() && !(read.source() instanceof ViewSource);
     }
-    // The parts decide whether their row count answers an aggregation of a whole table.
+    // The parts decide whether their metadata answers an aggregation of a whole table.
     boolean ofWholeTable =
         node instanceof PlanNode.Aggregate groups
             && groups.keys().isEmpty()
             && groups.input() instanceof PlanNode.Read table
-            && table.condition().isEmpty();
+            && table.condition().isEmpty()
+            && (groups.method() != PlanNode.Aggregate.Method.ROWS
+                || groups.calls().stream().allMatch(DetachedPlan::mayBeInMetadata));
     return !ofWholeTable
         && DETACHABLE.contains(node.getClass())
         && node.inputs().stream().allMatch(input -> isDetachable(input, lookups));
+  }
+
+  private static boolean mayBeInMetadata(Expression.FunctionCall call) {
+    return Set.of("count", "min", "max").contains(call.name().toLowerCase(Locale.ROOT));
   }
 
   /**

@@ -98,6 +98,23 @@ class PlanCacheTest {
   }
 
   @Test
+  void aSumOfAWholeTableIsKeptAndFollowsItsRows() throws IOException {
+    String query = "SELECT count(), sum(v) FROM t";
+    assertThat(hitsOf(query) + hitsOf(query)).isOne();
+    sql("DELETE FROM t WHERE k = 1");
+    sql("UPDATE t SET v = 14 WHERE k = 2");
+    assertThat(hitsOf(query)).isOne();
+    assertThat(sql(query)).isEqualTo("999\t999008");
+    sql("ALTER TABLE t MODIFY COLUMN v Float64");
+    assertThat(hitsOf(query)).isZero();
+    sql("TRUNCATE TABLE t");
+    assertThat(sql(query)).isEqualTo("0\t0");
+    for (String other : List.of("SELECT count() FROM t", "SELECT COUNT(*), max(k) FROM t")) {
+      assertThat(hitsOf(other) + hitsOf(other)).as(other).isZero();
+    }
+  }
+
+  @Test
   void aValueThatARuleHasUsedIsNoParameter() throws IOException {
     String query =
         "SELECT count() FROM (SELECT row_number() OVER (PARTITION BY k % 2 ORDER BY v) AS n FROM t)"
