@@ -71,7 +71,7 @@ final class DictionaryEvaluation {
   DictionaryEvaluation(TypedExpression.FunctionResult call) {
     String function = call.function();
     boolean several = false;
-    boolean anyCostly = !CHEAP.contains(function);
+    boolean anyCostly = !CHEAP.contains(function) && !castsInteger(call);
     TypedExpression.ColumnReference only = null;
     for (TypedExpression argument : call.arguments()) {
       TypedExpression.ColumnReference read =
@@ -98,6 +98,13 @@ final class DictionaryEvaluation {
         plain && call.variableArgument().orElse(null) instanceof TypedExpression.FunctionResult one
             ? one
             : null;
+  }
+
+  /** Standard SQL widens the integers of each sum and of most arithmetic by such a cast. */
+  private static boolean castsInteger(TypedExpression.FunctionResult call) {
+    return call.function().equals("CAST")
+        && call.type().bare().isInteger()
+        && call.arguments().get(0).type().bare().isInteger();
   }
 
   /** Whether any batch may give it codes. */
