@@ -18,6 +18,9 @@ import org.roaringbitmap.RoaringBitmap;
  */
 @Internal
 public final class ChangedCells {
+  /** Fewer rows are added one by one, because many short ranges make a bitmap slow. */
+  private static final int MIN_RANGE_ROWS = 64;
+
   /** The offsets, by partition and block. */
   private final Map<String, NavigableMap<Long, RoaringBitmap>> rows = new HashMap<>();
 
@@ -35,6 +38,19 @@ public final class ChangedCells {
   /** Returns false if the row was there already. */
   public boolean add(String partition, long block, long offset) {
     return offsets(partition, block).checkedAdd((int) offset);
+  }
+
+  /** Adds so many rows of a block, with consecutive offsets. */
+  public void add(String partition, long block, long firstOffset, int count) {
+    RoaringBitmap offsets = offsets(partition, block);
+    long from = Integer.toUnsignedLong((int) firstOffset);
+    if (count >= MIN_RANGE_ROWS && from + count <= 1L << Integer.SIZE) {
+      offsets.add(from, from + count);
+    } else {
+      for (int i = 0; i < count; i++) {
+        offsets.add((int) (firstOffset + i));
+      }
+    }
   }
 
   /** Takes a row out, and returns whether it was there. */

@@ -36,8 +36,16 @@ public final class MatchedRows {
     String partition = PartName.parseAny(part).partition();
     BaseIntVector blocks = (BaseIntVector) batch.getVector(VirtualColumns.BLOCK_NUMBER);
     BaseIntVector offsets = (BaseIntVector) batch.getVector(VirtualColumns.BLOCK_OFFSET);
-    for (int row = 0; row < batch.getRowCount(); row++) {
-      cells.add(partition, blocks.getValueAsLong(row), offsets.getValueAsLong(row));
+    int rows = batch.getRowCount();
+    for (int from = 0, to = 1; from < rows; from = to++) {
+      long block = blocks.getValueAsLong(from);
+      long first = offsets.getValueAsLong(from);
+      while (to < rows
+          && offsets.getValueAsLong(to) == first + (to - from)
+          && blocks.getValueAsLong(to) == block) {
+        to++;
+      }
+      cells.add(partition, block, first, to - from);
     }
   }
 
