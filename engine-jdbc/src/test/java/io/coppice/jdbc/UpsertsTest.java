@@ -101,6 +101,20 @@ class UpsertsTest {
   }
 
   @Test
+  void aNullAmongValuesFailsOnlyWhereItIsStored() throws SQLException {
+    run("CREATE TABLE n (k INTEGER PRIMARY KEY, v BIGINT NOT NULL, s VARCHAR)");
+    run("INSERT OR IGNORE INTO n VALUES (1, 10, 'a'), (2, 20, NULL)");
+    assertThat(run("INSERT OR IGNORE INTO n VALUES (3, 30, ''), (1, NULL, 'b')")).isOne();
+    assertThat(run("INSERT OR IGNORE INTO n VALUES (2, nullif(1, 1), 'c')")).isZero();
+    assertFails(
+        connection,
+        "INSERT OR IGNORE INTO n VALUES (4, 40, 'd'), (5, NULL, 'e')",
+        ErrorCode.CANNOT_INSERT_NULL_IN_ORDINARY_COLUMN,
+        "NOT NULL");
+    assertThat(rows("SELECT * FROM n")).isEqualTo("1 10 a, 2 20 null, 3 30 ");
+  }
+
+  @Test
   void aMistakeChangesNothingAndSaysWhatIsWrong() throws SQLException {
     run("CREATE TABLE plain (k INTEGER, v INTEGER NOT NULL)");
     run("CREATE TABLE held (k INTEGER) ENGINE = Memory");

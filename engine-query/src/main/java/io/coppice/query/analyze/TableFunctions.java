@@ -41,6 +41,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.arrow.vector.BaseIntVector;
+import org.apache.arrow.vector.BitVectorHelper;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VarCharVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
@@ -285,12 +287,12 @@ public final class TableFunctions {
 
   private Rows values(FunctionCall call) {
     List<Expression> arguments = call.arguments();
-    boolean structured =
-        arguments.size() > 1
-            && arguments.get(0).bare() instanceof Literal.StringLiteral
-            && structure(arguments.get(0));
+    Optional<List<OutputColumn>> declared =
+        arguments.size() > 1 && arguments.get(0).bare() instanceof Literal.StringLiteral first
+            ? structure(first.value())
+            : Optional.empty();
     List<List<Expression>> rows = new ArrayList<>();
-    for (Expression row : arguments.subList(structured ? 1 : 0, arguments.size())) {
+    for (Expression row : arguments.subList(declared.isPresent() ? 1 : 0, arguments.size())) {
       rows.add(elements(row));
     }
     if (rows.isEmpty()) {
@@ -299,7 +301,7 @@ public final class TableFunctions {
           "%s has no rows; expected values('a Int8, b String', (1, 'x'), (2, 'y'))",
           call.text());
     }
-    List<OutputColumn> columns = structured ? columns(text(call, 0, "structure")) : guessed(rows);
+    List<OutputColumn> columns = declared.orElseGet(() -> guessed(rows));
     List<FieldVector> vectors = Batches.vectors(columns, context.allocator());
     boolean done = false;
     try {
@@ -327,13 +329,12 @@ public final class TableFunctions {
     }
   }
 
-  private static boolean structure(Expression first) {
+  private static Optional<List<OutputColumn>> structure(String text) {
     try {
-      columns(((Literal.StringLiteral) first.bare()).value());
-      return true;
+      return Optional.of(columns(text));
     } catch (EngineException e) {
       Heap.rethrowIfFull(e);
-      return false; // a text among the rows
+      return Optional.empty(); // a text among the rows
     }
   }
 
@@ -358,7 +359,31 @@ public final class TableFunctions {
     return columns;
   }
 
+  /** Stores a literal that needs no conversion, which is much quicker than compiling one. */
+  private static boolean putAsItIs(Expression value, DataType type, FieldVector to, int row) {
+    DataType plain = type instanceof DataType.NullableType nullable ? nullable.inner() : type;
+    if (value instanceof Literal.StringLiteral text && plain == PlainType.STRING) {
+      byte[] bytes = text.bytes();
+      Vectors.reserve(to, row + 1);
+      Vectors.putBytes(bytes, 0, bytes.length, to, row);
+    } else if (value instanceof Literal.IntegerLiteral number
+        && (plain == PlainType.INT32 || plain == PlainType.INT64)
+        && number.value().bitLength() < Byte.SIZE * plain.widthBytes()) {
+      Vectors.reserve(to, row + 1);
+      ((BaseIntVector) to).setWithPossibleTruncate(row, number.value().longValue());
+    } else {
+      return false;
+    }
+    if (type.nullable()) {
+      BitVectorHelper.setBit(to.getValidityBuffer(), row);
+    }
+    return true;
+  }
+
   private void value(Expression value, OutputColumn column, FieldVector to, int row) {
+    if (putAsItIs(value, column.type(), to, row)) {
+      return;
+    }
     TypedExpression compiled =
         context.compiler(Map.of()).compile(ExpressionCompiler.stored(value, column.type()));
     try (VectorSchemaRoot one = Batches.bare(1);

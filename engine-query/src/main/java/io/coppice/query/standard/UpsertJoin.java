@@ -231,7 +231,10 @@ final class UpsertJoin {
             .toList();
     List<String> names = listed.stream().map(ColumnDefinition::name).toList();
     if (batch.isEmpty()) {
-      return new RowChanges(binding).stored(upsert.source(), lenient).renamed(names);
+      return ValuesBinder.rowsOf(upsert.source())
+          .map(call -> new ValuesBinder(binding, new Scope()).bind(call, listed, lenient))
+          .orElseGet(() -> new RowChanges(binding).stored(upsert.source(), lenient))
+          .renamed(names);
     }
     List<Expression> cells = cells(upsert.source());
     Refusals.requireCount("a row of VALUES", cells.size(), listed.size());

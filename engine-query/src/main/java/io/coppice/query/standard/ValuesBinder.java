@@ -78,13 +78,33 @@ final class ValuesBinder {
 
   /** The rows with each value as a column of a table stores it. */
   BoundQuery bind(FunctionCall call, List<ColumnDefinition> columns) {
+    return query(stored(call, columns), columns.stream().map(ColumnDefinition::type).toList());
+  }
+
+  /**
+   * The same, but a column that is NOT NULL takes NULL too. It becomes Nullable only if one of its
+   * values may be NULL, which spares later steps their checks.
+   *
+   * @param lenient the columns with the types that they have then
+   */
+  BoundQuery bind(
+      FunctionCall call, List<ColumnDefinition> columns, List<ColumnDefinition> lenient) {
+    List<List<Value>> rows = stored(call, lenient);
+    List<DataType> types = new ArrayList<>();
+    for (int i = 0; i < columns.size(); i++) {
+      int place = i;
+      boolean nullable = rows.stream().anyMatch(row -> row.get(place).nullable());
+      types.add((nullable ? lenient : columns).get(i).type());
+    }
+    return query(rows, types);
+  }
+
+  private List<List<Value>> stored(FunctionCall call, List<ColumnDefinition> columns) {
     ExpressionBinder expressions = new ExpressionBinder(binding, scope);
-    return query(
-        rows(
-            call,
-            columns.size(),
-            (i, cell) -> RowChanges.assigned(binding, expressions, cell, columns.get(i))),
-        columns.stream().map(ColumnDefinition::type).toList());
+    return rows(
+        call,
+        columns.size(),
+        (i, cell) -> RowChanges.assigned(binding, expressions, cell, columns.get(i)));
   }
 
   private static List<List<Value>> rows(
