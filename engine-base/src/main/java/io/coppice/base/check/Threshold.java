@@ -210,7 +210,7 @@ public enum Threshold {
   /** States go to their partitions in two stages if groups times partitions are more. */
   GROUP_SHARED_STEPS(1 << 23, 16, 4096),
 
-  /** Partitioned rows of this size are aggregated before the input ends, if their keys repeat. */
+  /** Partitioned rows of this size are aggregated before the input ends, if that saves memory. */
   GROUP_WAITING_BYTES(64 << 20, 256, 16_384),
 
   /** A batch of partitioned rows ends at this size, because ordering it takes as much again. */

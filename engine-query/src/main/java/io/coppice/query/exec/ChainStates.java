@@ -347,7 +347,11 @@ final class ChainStates implements GroupRows.States, GroupingSink.Owner {
       chooseBits(few);
       many =
           new PartitionedStates(
-              subtotals == null ? grouping : subtotals.all(), bits.get(), limitBytes, resources);
+              subtotals == null ? grouping : subtotals.all(),
+              bits.get(),
+              expectedRows,
+              limitBytes,
+              resources);
     }
     if (few != null) {
       many.add(handOver());

@@ -3,7 +3,6 @@ package io.coppice.query.exec;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.check.Threshold;
 import io.coppice.expression.vector.BatchColumn;
-import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.Selection;
 import io.coppice.parts.parallel.OrderedTasks;
 import io.coppice.parts.parallel.RunSource;
@@ -11,18 +10,20 @@ import io.coppice.parts.scan.BatchSink;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
 import org.apache.arrow.vector.types.pojo.Schema;
 
 /**
  * Aggregation of many groups. Rows are put into {@link Partitions} first. Then each partition is
  * aggregated by one thread, in a table that fits its cache, and nothing has to be merged.
  *
- * <p>Waiting rows are added to the states of their partitions when their keys repeat, or when they
+ * <p>Waiting rows are added to the states of their partitions when that saves memory, or when they
  * take too much memory. So the memory follows the groups, and not the input. When those take too
  * much, the rows go to disk instead. States are never written, so this serves every function. A
  * group gets its rows in their order in any case, so neither the results nor their order depend on
@@ -35,9 +36,6 @@ final class PartitionedStates implements AutoCloseable {
   private static final int FEWEST_BITS = 4;
   private static final int MAX_BITS = 10;
   private static final int LONG_ROW_BYTES = 256;
-
-  /** With fewer rows for each group, the rows are about as small as their states would be. */
-  private static final double MIN_MEAN_REPEATS = 2;
 
   /** For rows whose number is not known. */
   static final int USUAL_BITS = 8;
@@ -82,10 +80,16 @@ final class PartitionedStates implements AutoCloseable {
   private boolean spilled;
   private long rowCount;
 
+  /** The rows of the input that are still expected; negative if that is not known. */
+  private long comingRows;
+
   /**
+   * @param expectedRows about the rows of the whole input; negative if that is not known
    * @param limitBytes the memory above which it spills
    */
-  PartitionedStates(Grouping grouping, int bits, long limitBytes, GroupResources resources) {
+  PartitionedStates(
+      Grouping grouping, int bits, long expectedRows, long limitBytes, GroupResources resources) {
+    this.comingRows = expectedRows;
     this.grouping = grouping;
     this.resources = resources;
     this.limitBytes = limitBytes;
@@ -115,6 +119,7 @@ final class PartitionedStates implements AutoCloseable {
   /** Adds the states of the next rows, which are taken over. */
   void add(GroupStates next) {
     rowCount += next.count();
+    comingRows -= next.rowCount();
     StateShares added = new StateShares(next, addedRows.clone(), resources);
     shares.add(added);
     stateBytes.addAndGet(added.sizeBytes());
@@ -129,6 +134,7 @@ final class PartitionedStates implements AutoCloseable {
   /** Adds rows of the {@linkplain Grouping#inputs inputs}, which are taken over. */
   void add(Chunk chunk) throws IOException {
     rowCount += chunk.block().rows();
+    comingRows -= chunk.block().rows();
     partitions.add(chunk);
     for (int partition = 0; partition < addedRows.length; partition++) {
       addedRows[partition] += chunk.start(partition + 1) - chunk.start(partition);
@@ -137,7 +143,7 @@ final class PartitionedStates implements AutoCloseable {
       flush();
     } else if (Threshold.GROUP_WAITING_BYTES.isExceededBy(partitions.heldBytes())
         && partitions.heldBytes() > dueBytes) {
-      if (drained || keysRepeat()) {
+      if (drained || statesSaveMemory()) {
         flush();
       } else {
         dueBytes = partitions.heldBytes() / 4 * 5;
@@ -145,18 +151,38 @@ final class PartitionedStates implements AutoCloseable {
     }
   }
 
-  /** Whether the waiting rows outnumber their groups, by the groups of one partition. */
-  private boolean keysRepeat() throws IOException {
-    GroupKeys sample = new GroupKeys(grouping.keyTypes());
-    try (BatchMemory memory = new BatchMemory(resources.allocator())) {
-      partitions.read(
-          0,
-          (inputs, rows) -> {
-            sample.ofScattered(grouping.keys(inputs), rows, memory);
-            memory.release();
-          });
+  /**
+   * Judges by the states of one partition. Tables that all exist at once miss the processor's
+   * caches, so rows should wait unless their states are smaller. The states are made while the rows
+   * are still held, so they must also be smaller than the rows that are yet to come.
+   */
+  private boolean statesSaveMemory() throws IOException {
+    long savedBytes = partitions.heldBytes();
+    if (comingRows >= 0) {
+      double share = (double) comingRows / Arrays.stream(addedRows).sum();
+      savedBytes = (long) (savedBytes * Math.min(1, share));
     }
-    return MIN_MEAN_REPEATS * sample.count() * states.length <= Arrays.stream(addedRows).sum();
+    try (GroupStates sample = newLastingStates()) {
+      partitions.read(usualPartition(), sample::addInputs);
+      return sample.heapBytes() * states.length < savedBytes;
+    }
+  }
+
+  /** The partition with the median of rows. Another may have a key that most rows share. */
+  private int usualPartition() {
+    return IntStream.range(0, states.length)
+        .boxed()
+        .sorted(Comparator.comparingLong(partition -> addedRows[partition]))
+        .toList()
+        .get(states.length / 2);
+  }
+
+  /** States for a partition, which are held beside those of all others. */
+  private GroupStates newLastingStates() {
+    GroupStates lasting = new GroupStates(grouping, resources.allocator());
+    lasting.use(resources, LOOSE_BYTES);
+    lasting.expectCacheMisses();
+    return lasting;
   }
 
   /** Each flush visits all states, so the next one waits for rows in proportion to them. */
@@ -187,10 +213,8 @@ final class PartitionedStates implements AutoCloseable {
     long heapBefore = into == null ? 0 : into.heapBytes();
     if (into == null) {
       reserveBuffers();
-      into = new GroupStates(grouping, resources.allocator());
+      into = newLastingStates();
       states[partition] = into;
-      into.use(resources, LOOSE_BYTES);
-      into.expectCacheMisses();
     }
     aggregate(partition, into);
     stateBytes.addAndGet(into.sizeBytes() - before);

@@ -132,12 +132,25 @@ class LateGroupsTest {
     assertThat(peakMebibytes(ROWS)).isLessThan(1.3 * peakMebibytes(ROWS / 3));
   }
 
+  /** The rows take 92 MiB, and their states would take twice as much. */
+  @Test
+  @Tag("extended")
+  void rowsWaitWhileTheyAreSmallerThanTheirStates() throws IOException {
+    assertThat(peakMebibytes("numbers(12000000) GROUP BY cityHash64(number % 3000000)"))
+        .isLessThan(130);
+  }
+
   private static double peakMebibytes(int rows) throws IOException {
+    return peakMebibytes(
+        "t WHERE n < " + rows + " GROUP BY concat(repeat('-', 80), toString(n % 50000))");
+  }
+
+  private static double peakMebibytes(String groupedRows) throws IOException {
     String plan =
         text(
-            "EXPLAIN ANALYZE SELECT count() FROM t WHERE n < "
-                + rows
-                + " GROUP BY concat(repeat('-', 80), toString(n % 50000)) SETTINGS max_threads = 1, max_bytes_ratio_before_external_group_by = 0");
+            "EXPLAIN ANALYZE SELECT count() FROM "
+                + groupedRows
+                + " SETTINGS max_threads = 1, max_bytes_ratio_before_external_group_by = 0");
     return Double.parseDouble(plan.replaceAll("(?s).*Peak memory: ([\\d.]+) MiB.*", "$1"));
   }
 
