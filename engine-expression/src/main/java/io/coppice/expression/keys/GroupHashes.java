@@ -65,7 +65,9 @@ public final class GroupHashes {
       return TextLoops.numbers(values, PlainType.UINT64, RawBytes::word).withNulls(nulls);
     }
     if (RawBytes.fitWord(values) && width <= Long.BYTES) {
-      return values instanceof Values.Longs longs && longs.buffer().knownBounds().min() >= 0
+      // Finding the bounds costs less than a copy without the bits of the sign.
+      return values instanceof Values.Longs longs
+              && (width == Long.BYTES || longs.buffer().bounds().min() >= 0)
           ? values
           : RawBytes.bits(values, type).withNulls(nulls);
     }

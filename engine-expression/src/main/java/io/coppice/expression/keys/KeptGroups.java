@@ -13,6 +13,9 @@ public final class KeptGroups {
   /** 1 for each group with a row in the present run. */
   private byte[] used = new byte[0];
 
+  /** All groups before this one have a row in the present run. */
+  private int firstUnused;
+
   /** For each group, one more than its number in {@link #target}; 0 if that is not known. */
   private int[] numbers = new int[0];
 
@@ -20,6 +23,9 @@ public final class KeptGroups {
 
   /** Notes the groups of some rows. */
   public void use(int[] groups, int rows, int groupCount) {
+    if (firstUnused == groupCount) {
+      return;
+    }
     if (used.length < groupCount) {
       used = Heap.copyOf(used, groupCount + groupCount / 2);
       numbers = Heap.copyOf(numbers, used.length);
@@ -27,6 +33,9 @@ public final class KeptGroups {
     byte[] marks = used;
     for (int row = 0; row < rows; row++) {
       marks[groups[row]] = 1;
+    }
+    while (firstUnused < groupCount && marks[firstUnused] == 1) {
+      firstUnused++;
     }
   }
 
@@ -71,6 +80,7 @@ public final class KeptGroups {
   /** Begins another run. */
   public void clear() {
     Arrays.fill(used, (byte) 0);
+    firstUnused = 0;
   }
 
   public long heapBytes() {
