@@ -19,6 +19,8 @@ final class WarmUpScript {
    */
   private static final int ROUNDS = 3;
 
+  private static final String TEXT_LOAD = "INSERT INTO loaded ";
+
   private final Engine engine;
 
   private final List<String> statements;
@@ -65,9 +67,9 @@ final class WarmUpScript {
   }
 
   /**
-   * Runs queries in each round, and other statements in the first. Returns whether all have run.
-   * Only the first and the last round use the cache of columns, because a first real query reads
-   * the files. The rounds between have small batches, so that these few rows give states to merge.
+   * Runs the statements that are due in each round. Returns whether all have run. Only the first
+   * and the last round use the cache of columns, because a first real query reads the files. The
+   * rounds between have small batches, so that these few rows give states to merge.
    */
   boolean run(Steps steps) throws IOException {
     for (int round = 0; round < rounds; round++) {
@@ -77,12 +79,17 @@ final class WarmUpScript {
         execute("SET use_columns_cache = 0, max_block_size = 4096");
       }
       for (String sql : statements) {
-        if ((round == 0 || sql.startsWith("SELECT")) && !steps.run(() -> execute(sql))) {
+        if (isDue(sql, round) && !steps.run(() -> execute(sql))) {
           return false;
         }
       }
     }
     return true;
+  }
+
+  /** Queries run in each round, the load of text in the last, and other statements in the first. */
+  private boolean isDue(String sql, int round) {
+    return sql.startsWith("SELECT") || round == (sql.startsWith(TEXT_LOAD) ? rounds - 1 : 0);
   }
 
   private void execute(String sql) throws IOException {

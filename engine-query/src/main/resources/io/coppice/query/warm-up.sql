@@ -147,3 +147,12 @@ SELECT * FROM facts LIMIT 50 FORMAT JSONEachRow;
 SELECT id, f64, word, low, maybe, toDate(id), toDateTime(id) FROM granules LIMIT 50 FORMAT CSV;
 SELECT id, f64, word, low, maybe, toDate(id), toDateTime(id) FROM granules LIMIT 50 FORMAT Native;
 SELECT id, f64, word, low, maybe, toDate(id), toDateTime(id) FROM granules LIMIT 50 FORMAT RowBinary;
+
+-- A load of text. It runs in the last round, so that it delays no query. The rows fill more than a batch, from which on several threads parse them.
+CREATE TABLE loaded (id UInt64, i32 Int32, f64 Float64, dec Decimal(18, 2), day Date, time DateTime, low LowCardinality(String), word String, maybe Nullable(Int32))
+ENGINE = MergeTree ORDER BY (low, id) SETTINGS min_bytes_for_wide_part = 0;
+INSERT INTO loaded SELECT * FROM format(CSV,
+  'id UInt64, i32 Int32, f64 Float64, dec Decimal(18, 2), day Date, time DateTime, low LowCardinality(String), word String, maybe Nullable(Int32)',
+  (SELECT arrayStringConcat(groupArray(concatWithSeparator(',',
+    number, intHash32(number) % 100003 - 3000 AS h, h / 8, toDecimal64(h, 2) / 100, toDate(19700 + h % 900), concat('"', toDateTime(1702000000 + number * 300), '"'),
+    h % 13, concat('"', h * h, '"'), if(h % 11 = 0, '\\N', toString(h % 5000)))), '\n') FROM numbers(100000)));
