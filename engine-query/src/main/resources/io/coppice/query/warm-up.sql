@@ -72,7 +72,7 @@ SELECT u64, u32, u8, word, count() AS c, avg(u8), max(dec) * 2 AS d, argMax(text
 
 -- Distinct values and quantiles.
 SELECT count(DISTINCT u64), count(DISTINCT text), count(DISTINCT i64), count(DISTINCT ms), uniq(u32), uniq(u64) FROM facts;
-SELECT u16, uniqExact(u64) AS u, uniqExact(ms), uniq(u32), quantileExact(maybe) FROM facts GROUP BY u16 ORDER BY u DESC LIMIT 10;
+SELECT u16, uniqExact(u64) AS u, uniqExact(ms), uniq(u32), quantileExact(maybe) AS q FROM facts GROUP BY u16 ORDER BY u + q DESC LIMIT 10;
 SELECT low, uniq(u64), uniqExact(maybe), uniqExact(u32), quantileExact(0.9)(u32), quantileExact(0.5)(f64), quantile(0.5)(f32), stddevPop(f64) FROM facts GROUP BY low;
 SELECT count() FROM (SELECT DISTINCT u16, low FROM facts);
 
