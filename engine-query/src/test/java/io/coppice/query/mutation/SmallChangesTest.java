@@ -19,6 +19,7 @@ import io.coppice.query.Session;
 import io.coppice.query.fixture.Texts;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.CountDownLatch;
@@ -114,6 +115,43 @@ class SmallChangesTest {
         .isEqualTo("6");
     assertThat(patchCount()).isOne();
     assertThat(sql("UPDATE t SET v = 0 WHERE k = 5; SELECT count(*) FROM t")).isEqualTo("1999");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "60 / (v - 5) = 60",
+        "60 / (v - 5) = 60 OR k = -1",
+        "CAST(s AS INTEGER) = 6",
+        "k < 100 AND CAST(s AS INTEGER) IN (6, 7)",
+        "CAST(z AS INTEGER) = 6",
+        "k < 100 AND CAST(w AS SMALLINT) = 6"
+      })
+  void noKindOfDeletedRowFailsASmallChange(String condition) throws IOException {
+    for (String change : List.of("UPDATE t SET u = 1", "DELETE FROM t")) {
+      for (String deletion : List.of("patch", "mask", "transaction")) {
+        sql(
+            "SET standard_sql = 0; DROP TABLE IF EXISTS t; CREATE TABLE t (k Int32, u Int8, v Int64, w Int64, s String, z LowCardinality(String)) ORDER BY k;"
+                + " INSERT INTO t SELECT number, 0, number, if(number = 5, 100000, number), multiIf(number = 5, 'x', number = 6, '6', '1') AS s, s FROM numbers(2000);"
+                + " SET standard_sql = 1");
+        String statement = change + " WHERE " + condition;
+        assertThatThrownBy(() -> sql(statement)).isInstanceOf(EngineException.class);
+        sql((deletion.equals("transaction") ? "BEGIN; " : "") + "DELETE FROM t WHERE k = 5");
+        if (deletion.equals("mask")) {
+          time.advance(Duration.ofMinutes(1));
+          work();
+          assertThat(engine.table("t").activeParts()).hasSize(1);
+          assertThat(
+                  sql("SELECT sum(rows) FROM system.parts WHERE active AND name NOT LIKE 'patch%'"))
+              .isEqualTo("2000");
+        }
+        sql(statement + (deletion.equals("transaction") ? "; COMMIT" : ""));
+        assertThat(patchCount()).isPositive();
+        assertThat(sql("SELECT count(*), sum(k) FROM t WHERE u = 0"))
+            .as("%s after a %s", statement, deletion)
+            .isEqualTo("1998\t1998989");
+      }
+    }
   }
 
   @ParameterizedTest
