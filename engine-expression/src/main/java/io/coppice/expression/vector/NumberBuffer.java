@@ -50,6 +50,9 @@ public final class NumberBuffer {
   /** The bounds of the integers other than 0, which is the value under a NULL; mostly null. */
   private Bounds withoutZero;
 
+  /** Whether its array is known to be neither lent nor changed later. */
+  private boolean lasting;
+
   private NumberBuffer(int layout, int size, long base, Object array) {
     this.layout = layout;
     this.size = size;
@@ -208,12 +211,24 @@ public final class NumberBuffer {
     return copy;
   }
 
-  /** A copy of the integers in a new array of the narrowest layout. */
+  /** The same numbers in an array that is neither lent nor changed later. */
+  NumberBuffer kept() {
+    if (lasting) {
+      return this;
+    }
+    NumberBuffer copy = ScratchArrays.unlent(() -> forSome(size));
+    NumberWidths.copy(this, 0, copy, 0, size);
+    return copy;
+  }
+
+  /** A copy of the integers in a new array of the narrowest layout. Not to be changed. */
   NumberBuffer narrowed() {
     Bounds exact = NumberFolds.bounds(this);
     int narrowest = layout == FLAGS ? FLAGS : narrowest(exact);
     long least = narrowest == FLAGS || narrowest == INT64 ? 0 : exact.min();
-    return NumberWidths.narrow(this, allocate(narrowest, size, least)).within(exact);
+    NumberBuffer copy = NumberWidths.narrow(this, allocate(narrowest, size, least)).within(exact);
+    copy.lasting = true;
+    return copy;
   }
 
   private static int narrowest(Bounds of) {

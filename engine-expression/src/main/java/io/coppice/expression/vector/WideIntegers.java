@@ -77,12 +77,7 @@ public final class WideIntegers {
     if (values.constant() || (!signed && numbers.bounds().min() < 0)) {
       return Values.Bigs.ofWords(words(numbers, signed), values.constant());
     }
-    return Values.Bigs.ofNarrow(
-        () -> {
-          NumberBuffer copy = numbers.forSome(numbers.size);
-          NumberWidths.copy(numbers, 0, copy, 0, numbers.size);
-          return new Values.Longs(copy, null);
-        });
+    return Values.Bigs.ofNarrow(() -> new Values.Longs(numbers.kept(), null));
   }
 
   /** The words of integers of up to 64 bits. */
