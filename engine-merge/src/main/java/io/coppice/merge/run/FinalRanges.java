@@ -100,11 +100,10 @@ public final class FinalRanges {
     List<Piece> pieces = new ArrayList<>();
     List<Input> small = new ArrayList<>();
     long smallRows = 0;
-    long totalRows =
-        stretches.stream().mapToLong(one -> KeyRanges.whole(one.inputs()).rowCount()).sum();
+    long totalRows = stretches.stream().mapToLong(one -> rowCount(one.inputs())).sum();
     for (Stretch stretch : stretches) {
       List<Input> group = stretch.inputs();
-      long rows = KeyRanges.whole(group).rowCount();
+      long rows = rowCount(group);
       if (!small.isEmpty()
           && (stretch.lone() || Threshold.FINAL_RANGE_ROWS.isExceededBy(smallRows + rows))) {
         addSmall(small, pieces);
@@ -128,6 +127,10 @@ public final class FinalRanges {
     }
     addSmall(small, pieces);
     return pieces;
+  }
+
+  private static long rowCount(List<Input> inputs) {
+    return inputs.stream().mapToLong(Input::rowCount).sum();
   }
 
   private static void addSmall(List<Input> small, List<Piece> to) {

@@ -1,5 +1,6 @@
 package io.coppice.merge.run;
 
+import io.coppice.language.type.DataType;
 import io.coppice.parts.scan.FormerIntervals;
 import io.coppice.parts.scan.GranuleRange;
 import io.coppice.parts.scan.KeyPrefixes;
@@ -113,14 +114,15 @@ public record KeyRanges(TableDefinition table, MarkCache marks, BufferAllocator 
    */
   List<Range> divide(List<Input> inputs, long weight, boolean atLargeParts) throws IOException {
     Range whole = whole(inputs);
-    int length = whole.weight() > weight ? keyLength() : 0;
+    List<DataType> types = whole.weight() > weight ? keyTypes() : List.of();
+    int length = keyLength(types);
     if (length == 0) {
       return inputs.isEmpty() ? List.of() : List.of(whole);
     }
     List<KeyPrefixes> indexes = new ArrayList<>();
     try {
       for (Input input : inputs) {
-        KeyPrefixes index = KeyPrefixes.of(input.part(), table, length, marks, allocator);
+        KeyPrefixes index = KeyPrefixes.of(input.part(), table, types, length, marks, allocator);
         indexes.add(index);
         if (index.rowCount() < input.part().granuleCount()) {
           return List.of(whole);
@@ -132,18 +134,18 @@ public record KeyRanges(TableDefinition table, MarkCache marks, BufferAllocator 
     }
   }
 
-  /**
-   * How many leading elements of the key can bound a range. Graphite's rollup changes the key's
-   * values, and equal floats may have different bits.
-   */
-  int keyLength() {
-    return table.kind() == MergingKind.GRAPHITE
-        ? 0
-        : (int)
-            KeyPrefixes.expressions(table).stream()
-                .limit(FormerIntervals.sortedElements(table))
-                .takeWhile(key -> !key.type().text().contains("Float"))
-                .count();
+  /** The types of the key's elements. None for Graphite, whose rollup changes the key's values. */
+  List<DataType> keyTypes() {
+    return table.kind() == MergingKind.GRAPHITE ? List.of() : KeyPrefixes.types(table);
+  }
+
+  /** How many of the {@link #keyTypes} can bound a range. Equal floats may have different bits. */
+  int keyLength(List<DataType> types) {
+    return (int)
+        types.stream()
+            .limit(FormerIntervals.sortedElements(table))
+            .takeWhile(type -> !type.text().contains("Float"))
+            .count();
   }
 
   /** Strictly ascending keys, with granules of about {@code weight} between two. */

@@ -1,6 +1,7 @@
 package io.coppice.merge.run;
 
 import io.coppice.base.check.Threshold;
+import io.coppice.language.type.DataType;
 import io.coppice.merge.run.KeyRanges.Input;
 import io.coppice.parts.scan.GranuleRange;
 import io.coppice.parts.scan.KeyPrefixes;
@@ -53,8 +54,12 @@ final class LoneGranules {
       throws IOException {
     List<Stretch> whole = List.of(new Stretch(inputs, false));
     if (inputs.stream()
-            .allMatch(input -> !Threshold.FINAL_LONE_ROWS.isReachedBy(input.part().rowCount()))
-        || (inputs.size() > 1 && keys.keyLength() == 0)) {
+        .allMatch(input -> !Threshold.FINAL_LONE_ROWS.isReachedBy(input.part().rowCount()))) {
+      return whole;
+    }
+    List<DataType> types = inputs.size() > 1 ? keys.keyTypes() : List.of();
+    int length = keys.keyLength(types);
+    if (inputs.size() > 1 && length == 0) {
       return whole;
     }
     List<KeyPrefixes> indexes = new ArrayList<>();
@@ -62,7 +67,7 @@ final class LoneGranules {
       for (int i = 0; inputs.size() > 1 && i < inputs.size(); i++) {
         LoadedPart part = inputs.get(i).part();
         indexes.add(
-            KeyPrefixes.of(part, keys.table(), keys.keyLength(), keys.marks(), keys.allocator()));
+            KeyPrefixes.of(part, keys.table(), types, length, keys.marks(), keys.allocator()));
         if (indexes.get(i).rowCount() < part.granuleCount()) {
           return whole;
         }

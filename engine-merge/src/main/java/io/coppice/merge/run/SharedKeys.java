@@ -1,5 +1,6 @@
 package io.coppice.merge.run;
 
+import io.coppice.language.type.DataType;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.GranuleRange;
 import io.coppice.parts.scan.KeyPrefixes;
@@ -62,7 +63,7 @@ public final class SharedKeys {
       boolean acrossPartitions,
       KeyRanges keys)
       throws IOException {
-    if (keys.keyLength() == 0 && !candidates.isEmpty()) {
+    if (keys.keyLength(keys.keyTypes()) == 0 && !candidates.isEmpty()) {
       return chosen;
     }
     boolean together = FinalRead.together(keys.table(), acrossPartitions);
@@ -88,12 +89,14 @@ public final class SharedKeys {
       Map<String, List<GranuleRange>> candidates,
       KeyRanges keys)
       throws IOException {
+    List<DataType> types = keys.keyTypes();
+    int length = keys.keyLength(types);
     Map<String, KeyPrefixes> indexes = new LinkedHashMap<>();
     Map<String, List<GranuleRange>> needed = new HashMap<>();
     try {
       for (LoadedPart part : group) {
         KeyPrefixes index =
-            KeyPrefixes.of(part, keys.table(), keys.keyLength(), keys.marks(), keys.allocator());
+            KeyPrefixes.of(part, keys.table(), types, length, keys.marks(), keys.allocator());
         indexes.put(part.name(), index);
         if (index.rowCount() < part.granuleCount()) {
           group.forEach(each -> needed.put(each.name(), chosen.get(each.name())));

@@ -33,18 +33,19 @@ public final class KeyPrefixes implements AutoCloseable {
   private final List<FieldVector> values = new ArrayList<>();
   private final List<byte[]> encoded = new ArrayList<>();
 
-  private KeyPrefixes(TableDefinition table, int elements) {
-    this.types = expressions(table).stream().limit(elements).map(TypedExpression::type).toList();
+  private KeyPrefixes(TableDefinition table, List<DataType> types) {
+    this.types = types;
     this.operators = types.stream().map(TypeOperators::of).toList();
     this.descending = table.descending();
   }
 
-  /** The elements of a table's primary key, compiled over its stored columns. */
-  public static List<TypedExpression> expressions(TableDefinition table) {
+  /** The types of the elements of a table's primary key. */
+  public static List<DataType> types(TableDefinition table) {
     Map<String, DataType> stored = new LinkedHashMap<>();
     table.storedColumns().forEach(column -> stored.put(column.name(), column.type()));
     return table.primaryKey().stream()
         .map(ExpressionCompiler.of(stored).forKeys()::compile)
+        .map(TypedExpression::type)
         .toList();
   }
 
@@ -52,11 +53,13 @@ public final class KeyPrefixes implements AutoCloseable {
    * The first key of each granule of a part, and then its last key if the index has that. No rows
    * if the part has no primary index.
    *
+   * @param types the table's {@link #types}, which serve for all its parts
    * @param length how many leading elements are wanted
    */
   public static KeyPrefixes of(
       LoadedPart part,
       TableDefinition table,
+      List<DataType> types,
       int length,
       MarkCache cache,
       BufferAllocator allocator)
@@ -71,14 +74,14 @@ public final class KeyPrefixes implements AutoCloseable {
         content = cache.primaryIndex(part, file, decompressor);
       }
     }
-    return new KeyPrefixes(table, table.primaryKeySize())
-        .read(content, length, part.name() + "/" + file, allocator);
+    return new KeyPrefixes(table, types).read(content, length, part.name() + "/" + file, allocator);
   }
 
   /** The one row that {@link #encoded} gave for prefixes of {@code length} elements. */
   public static KeyPrefixes decode(
       byte[] key, TableDefinition table, int length, BufferAllocator allocator) {
-    return new KeyPrefixes(table, length).read(key, length, "a key bound", allocator);
+    return new KeyPrefixes(table, types(table).stream().limit(length).toList())
+        .read(key, length, "a key bound", allocator);
   }
 
   private KeyPrefixes read(byte[] content, int length, String name, BufferAllocator allocator) {
