@@ -17,7 +17,6 @@ import io.coppice.parts.column.Vectors;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.table.ArrowMapping;
-import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.text.DataFormat;
 import io.coppice.query.InputTable;
 import io.coppice.query.context.Context;
@@ -31,8 +30,8 @@ import io.coppice.query.exec.ProjectRows;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.file.FileCall;
 import io.coppice.query.shard.ShardFunctions;
+import io.coppice.query.source.ParsedStructures;
 import io.coppice.query.source.RandomTable;
-import io.coppice.query.source.ReaderRows;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -279,10 +278,7 @@ public final class TableFunctions {
   }
 
   public static List<OutputColumn> columns(String structure) {
-    return ReaderRows.table(structure).columns().stream()
-        .filter(ColumnDefinition::stored)
-        .map(column -> new OutputColumn(column.name(), column.type()))
-        .toList();
+    return ParsedStructures.columns(structure);
   }
 
   private Rows values(FunctionCall call) {
