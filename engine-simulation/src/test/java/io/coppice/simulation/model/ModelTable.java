@@ -3,6 +3,7 @@ package io.coppice.simulation.model;
 import io.coppice.simulation.model.KeyRows.RowChange;
 import io.coppice.simulation.model.Schema.Kind;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -152,6 +153,7 @@ final class ModelTable {
    */
   private Row adopted(Row row, Schema former, boolean detached) {
     Row adopted = row;
+    List<String> kept = new ArrayList<>();
     for (Schema.Field field : former.fields().values()) {
       Schema.Field own = schema.fields().get(field.name());
       if (own == null && detached) {
@@ -159,10 +161,18 @@ final class ModelTable {
       }
       if (own == null || own.kind() == Kind.ALIAS || field.kind() == Kind.ALIAS) {
         adopted = adopted.without(field.name());
-      } else if (former.fields().values().stream()
-          .filter(one -> one.equals(field) || former.reads(field.name(), one.name()))
-          .anyMatch(one -> !one.computesAs(schema.fields().get(one.name())))) {
-        adopted = adopted.with(field.name(), former.value(row, field.name()));
+      } else {
+        kept.add(field.name());
+      }
+    }
+    // Inputs come first: once they are stored, a default that reads them may have its value.
+    kept.sort(
+        Comparator.comparingLong(
+            name ->
+                schema.fields().keySet().stream().filter(one -> schema.reads(name, one)).count()));
+    for (String name : kept) {
+      if (schema.value(adopted, name) != former.value(row, name)) {
+        adopted = adopted.with(name, former.value(row, name));
       }
     }
     return adopted;

@@ -53,17 +53,6 @@ record Schema(SortedMap<String, Field> fields, Fold fold, Optional<Ttl> ttl) {
       return value == Row.NULL || !type.contains("16") ? value : (short) value;
     }
 
-    /**
-     * Whether another stored column, which may be null, has the same value where none is stored.
-     */
-    boolean computesAs(Field other) {
-      return other != null
-          && type.equals(other.type)
-          && formula.equals(other.formula)
-          && ttl.equals(other.ttl)
-          && (kind == Kind.ALIAS) == (other.kind == Kind.ALIAS);
-    }
-
     private Field renamed(String from, String to) {
       return new Field(
           name.equals(from) ? to : name,
