@@ -665,7 +665,8 @@ public final class PartIntake {
         old.declaredProjections());
   }
 
-  private static List<String> columnNames(Disk disk, String part) throws IOException {
+  /** The columns that the directory of a part stores. */
+  public static List<String> columnNames(Disk disk, String part) throws IOException {
     String file = part + "/" + ColumnsFile.NAME;
     return ColumnsFile.read(disk.readAll(file, ColumnsFile.LIMIT_BYTES), file).columns().stream()
         .map(ColumnsFile.Column::name)
