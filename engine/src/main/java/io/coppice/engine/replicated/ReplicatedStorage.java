@@ -1479,5 +1479,6 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
   @Override
   public void awaitMutated(PartitionId partition, Map<String, Literal> settings) {
     partitions.requireMutated(partition, awaited(settings, ChangeKeys.ALTER_SYNC));
+    followDefinition(); // a copy must not have a column that another replica has dropped
   }
 }
