@@ -198,11 +198,16 @@ final class InsertActions {
   }
 
   private static void insertSelect(Client client) {
-    client.observed =
-        client.read(client.line.text().replaceFirst(".* SELECT ", "SELECT ")).stream()
-            .map(InsertActions::named)
-            .toList();
+    String query = client.line.text().replaceFirst(".* SELECT ", "SELECT ");
+    List<Map<String, Long>> before = client.read(query);
+    client.observed = before.stream().map(InsertActions::named).toList();
+    boolean lags = client.machines.kind.replicated() && !client.run.isCurrent(client.machine);
     client.send();
+    if (lags
+        && !query.contains("FROM " + client.get("table"))
+        && client.read(query).size() != before.size()) {
+      throw new Abandoned("a replica has fetched rows while an INSERT SELECT began");
+    }
   }
 
   private static Map<String, Long> named(Map<String, Long> row) {

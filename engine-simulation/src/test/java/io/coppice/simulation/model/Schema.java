@@ -222,10 +222,10 @@ record Schema(SortedMap<String, Field> fields, Fold fold, Optional<Ttl> ttl) {
     return renewed;
   }
 
-  /** Whether a TTL's time has come. The time 0 means never. */
+  /** Whether a TTL's time has come. The time 0 means never, and an earlier one becomes 0. */
   boolean isDue(Formula time, Row row, long nowSeconds) {
     long seconds = time.of(reader(row));
-    return seconds != 0 && seconds <= nowSeconds;
+    return seconds > 0 && seconds <= nowSeconds;
   }
 
   boolean isDue(Row row, long nowSeconds) {
