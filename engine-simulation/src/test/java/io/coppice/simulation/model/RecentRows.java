@@ -64,6 +64,7 @@ final class RecentRows {
     }
     boolean fresh =
         !line.get("rows").isEmpty()
+            && !line.has("PartImport.replace.*")
             && Inserts.sent(line.calls().get(0)).stream()
                 .noneMatch(row -> had(new RowId(line.get("table"), row.get("v"))));
     if (line.action().changesRows && !fresh && !line.has("BEGIN|COMMIT")
