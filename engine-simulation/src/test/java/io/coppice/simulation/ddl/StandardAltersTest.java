@@ -308,7 +308,10 @@ class StandardAltersTest {
     try (DdlWorld grid = new DdlWorld(1)) {
       String add = "ALTER TABLE t ADD COLUMN z INT DEFAULT ";
       grid.sql(grid.c, ON, create("k INT"), "INSERT INTO t VALUES (1)", add + 5);
-      grid.sql(grid.a, ON, add + 6, "ALTER TABLE t FETCH PARTITION tuple() FROM '/t/2'");
+      String fetch = "ALTER TABLE t FETCH PARTITION tuple() FROM '/t/2'";
+      grid.sql(grid.a, ON, add + 6);
+      assertFails(grid, fetch, "has a different default for column z");
+      grid.sql(grid.a, ON, fetch + " SETTINGS coppice_allow_row_loss = 1");
       grid.restart(grid.a);
       assertFails(grid, ATTACH, "may have changed");
       assertThat(grid.sql(grid.a, ON, ATTACH + FORCED, "SELECT z FROM t")).containsExactly("6");
