@@ -132,11 +132,15 @@ final class Comparisons {
     return intervals.length(value);
   }
 
-  /** Whether a number meets an interval or a time, whose unit ClickHouse would give it. */
+  /**
+   * Whether a number meets an interval or a time, or a boolean meets a date or a timestamp.
+   * ClickHouse would give it the unit of the other side.
+   */
   static boolean lacksUnit(Value left, Value right) {
     List<DataType> types = List.of(left.type(), right.type());
-    return types.stream().anyMatch(DataType::isNumber)
-        && types.stream().anyMatch(one -> one.isInterval() || one.isTimeOrTime64());
+    return (types.stream().anyMatch(DataType::isNumber)
+            && types.stream().anyMatch(one -> one.isInterval() || one.isTimeOrTime64()))
+        || (types.contains(PlainType.BOOL) && types.stream().anyMatch(DataType::isDateOrInstant));
   }
 
   /** A comparison of two rows, which decides by the first elements that differ. */
