@@ -360,7 +360,8 @@ final class ModelRun implements AutoCloseable {
     } else if (line.action().changesRows || line.calls().size() > 1) {
       model.apply(step, outcome, now);
     }
-    if (ends) {
+    // A machine that died just before the line has ended its transaction already.
+    if (ends && transactions.containsKey(line.session())) {
       end(line.session());
     }
 
