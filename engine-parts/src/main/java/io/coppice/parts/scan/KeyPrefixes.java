@@ -39,23 +39,39 @@ public final class KeyPrefixes implements AutoCloseable {
     this.descending = table.descending();
   }
 
-  /** The types of the elements of a table's primary key. */
-  public static List<DataType> types(TableDefinition table) {
+  /** The elements of a table's primary key, compiled over its stored columns. */
+  public static List<TypedExpression> expressions(TableDefinition table) {
     Map<String, DataType> stored = new LinkedHashMap<>();
     table.storedColumns().forEach(column -> stored.put(column.name(), column.type()));
     return table.primaryKey().stream()
         .map(ExpressionCompiler.of(stored).forKeys()::compile)
-        .map(TypedExpression::type)
         .toList();
+  }
+
+  /** The types of the {@link #expressions}. */
+  @Internal
+  public static List<DataType> types(TableDefinition table) {
+    return expressions(table).stream().map(TypedExpression::type).toList();
   }
 
   /**
    * The first key of each granule of a part, and then its last key if the index has that. No rows
    * if the part has no primary index.
    *
-   * @param types the table's {@link #types}, which serve for all its parts
    * @param length how many leading elements are wanted
    */
+  public static KeyPrefixes of(
+      LoadedPart part,
+      TableDefinition table,
+      int length,
+      MarkCache cache,
+      BufferAllocator allocator)
+      throws IOException {
+    return of(part, table, types(table), length, cache, allocator);
+  }
+
+  /** The same with the table's {@link #types}, which serve for all its parts. */
+  @Internal
   public static KeyPrefixes of(
       LoadedPart part,
       TableDefinition table,

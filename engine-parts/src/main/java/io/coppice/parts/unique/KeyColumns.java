@@ -62,8 +62,7 @@ final class KeyColumns {
   /** The first key of each granule, and then the last key of the part if its index has that. */
   SortedKeys readIndex(LoadedPart part, MarkCache marks, BufferAllocator allocator)
       throws IOException {
-    try (KeyPrefixes index =
-        KeyPrefixes.of(part, table, KeyPrefixes.types(table), names.size(), marks, allocator)) {
+    try (KeyPrefixes index = KeyPrefixes.of(part, table, names.size(), marks, allocator)) {
       int rows = index.rowCount();
       if (rows != 0 && rows != part.granuleCount() && rows != part.granuleCount() + 1) {
         throw EngineException.of(
