@@ -659,23 +659,42 @@ public final class ReplicatedTable {
   /** FETCH PARTITION without comparing the two tables. */
   public void fetchToDetached(Coordinator session, TablePaths from, Predicate<PartName> meant)
       throws IOException {
-    fetchToDetached(session, from, meant, /* forced= */ true, () -> {});
+    fetchToDetached(session, from, meant, /* forced= */ true, directories -> {});
   }
 
-  /**
-   * FETCH PARTITION: brings parts of another replicated table to {@code detached/}.
-   *
-   * @param forced also takes parts that have yet to follow an ALTER of their table
-   * @param check runs when the parts are there; if it throws, they are removed again
-   * @throws EngineException NO_ACTIVE_REPLICAS; PARTITION_DOESNT_EXIST; PARTITION_ALREADY_EXISTS
-   *     when such parts are in {@code detached/} already
-   */
+  /** FETCH PARTITION with a check that does not look at the parts. */
   public void fetchToDetached(
       Coordinator session,
       TablePaths from,
       Predicate<PartName> meant,
       boolean forced,
       Runnable check)
+      throws IOException {
+    fetchToDetached(session, from, meant, forced, directories -> check.run());
+  }
+
+  /** Checks the downloaded parts of a FETCH, and may rewrite them. */
+  @Internal
+  public interface FetchCheck {
+    void run(Map<PartName, String> directories) throws IOException;
+  }
+
+  /**
+   * FETCH PARTITION: brings parts of another replicated table to {@code detached/}.
+   *
+   * @param forced also takes parts that have yet to follow an ALTER of their table
+   * @param check runs before the parts are moved to {@code detached/}. It runs again afterwards,
+   *     because an ALTER in between does not know of them. If it throws, the parts are removed
+   * @throws EngineException NO_ACTIVE_REPLICAS; PARTITION_DOESNT_EXIST; PARTITION_ALREADY_EXISTS
+   *     when such parts are in {@code detached/} already
+   */
+  @Internal
+  public void fetchToDetached(
+      Coordinator session,
+      TablePaths from,
+      Predicate<PartName> meant,
+      boolean forced,
+      FetchCheck check)
       throws IOException {
     if (replica.shared().isPresent()) {
       throw replica.error(
@@ -730,13 +749,17 @@ public final class ReplicatedTable {
                 true,
                 restarter::requireOpen));
       }
+      Map<PartName, String> directories = new TreeMap<>();
+      received.forEach(part -> directories.put(part.part(), part.directory()));
+      check.run(directories);
       replica.registry().notes().prune(); // of parts that were deleted by hand
       disk.createDirectories("detached");
       for (Downloads.Received part : received) {
         disk.rename(part.directory(), "detached/" + part.part());
         placed++;
       }
-      check.run();
+      directories.replaceAll((part, temporary) -> "detached/" + part);
+      check.run(directories);
       if (!forced) {
         requireAltered(session, from, parts);
       }

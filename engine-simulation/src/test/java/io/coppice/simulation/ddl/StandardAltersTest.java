@@ -310,7 +310,9 @@ class StandardAltersTest {
       grid.sql(grid.c, ON, create("k INT"), "INSERT INTO t VALUES (1)", add + 5);
       String fetch = "ALTER TABLE t FETCH PARTITION tuple() FROM '/t/2'";
       grid.sql(grid.a, ON, add + 6);
-      assertFails(grid, fetch, "has a different default for column z");
+      grid.sql(grid.a, ON, fetch);
+      assertThat(grid.sql(grid.a, ON, ATTACH, "SELECT z FROM t")).containsExactly("5");
+      grid.sql(grid.a, ON, "TRUNCATE TABLE t");
       grid.sql(grid.a, ON, fetch + " SETTINGS coppice_allow_row_loss = 1");
       grid.restart(grid.a);
       assertFails(grid, ATTACH, "may have changed");

@@ -15,7 +15,6 @@ import io.coppice.engine.table.PartIntake;
 import io.coppice.engine.table.PartitionCommands;
 import io.coppice.engine.table.ReplicaHooks;
 import io.coppice.engine.table.TableState;
-import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.statement.Alter;
@@ -29,7 +28,6 @@ import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSetSettings;
 import io.coppice.parts.set.PartSnapshot;
-import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.replicated.health.Membership;
 import io.coppice.replicated.insert.InsertCommit;
@@ -151,77 +149,21 @@ public final class ReplicatedPartitions {
     Replication.Place from = replication.place(fetch.from());
     Predicate<PartName> meant =
         PartitionIds.meant(table.definition(), fetch.partition(), table.allocator());
-    Runnable check =
-        () -> {
-          if (!forced) {
-            Membership.find(from.ensemble().session(), from.paths())
-                .ifPresent(
-                    source ->
-                        store.betweenAlters(() -> requireReadable(source.schema(), fetch.from())));
+    ReplicatedTable.FetchCheck check =
+        directories -> {
+          Optional<TableSchema> source =
+              forced
+                  ? Optional.empty()
+                  : Membership.find(from.ensemble().session(), from.paths())
+                      .map(found -> found.schema());
+          if (source.isPresent()) {
+            store.betweenAlters(() -> requireReadable(source.get(), fetch.from()));
+            new PartIntake(table).fetched(source.get(), directories);
           }
         };
-    check.run();
+    check.run(Map.of());
     store.expectForeignParts();
-    // An ALTER during the download does not know of the parts, so the check is repeated.
-    protocol.fetchToDetached(
-        from.ensemble().session(),
-        from.paths(),
-        meant,
-        forced,
-        () -> {
-          check.run();
-          if (!forced) {
-            Membership.find(from.ensemble().session(), from.paths())
-                .ifPresent(source -> requireSameDefaults(source.schema(), fetch.from(), meant));
-          }
-        });
-  }
-
-  /** A fetched part does not say which defaults gave the values of the columns that it lacks. */
-  private void requireSameDefaults(TableSchema source, String path, Predicate<PartName> meant) {
-    TableDefinition own = table.definition();
-    try {
-      for (PartName part : Replica.partNames(table.partSet().detached())) {
-        if (!meant.test(part)) {
-          continue;
-        }
-        List<String> held = PartIntake.columnNames(table.directory(), "detached/" + part);
-        for (ColumnDefinition column : own.storedColumns()) {
-          String name = column.name();
-          if (!held.contains(name)
-              && source.type(name).isPresent()
-              && !computesAlike(
-                  name, held, own, table.definition(source.appliedTo(table.create())))) {
-            throw replica.error(
-                ErrorCode.BAD_ARGUMENTS,
-                "can't fetch from %s, which has a different default for column %s. Its part %s does not store that column, so the rows would get other values here. Give the column the same default here first, or set %s = 1 to fetch anyway and use this table's default",
-                path,
-                name,
-                part,
-                ChangeKeys.COPPICE_ALLOW_ROW_LOSS);
-          }
-        }
-      }
-    } catch (IOException e) {
-      throw replica.typed(e);
-    }
-  }
-
-  /** Whether two tables give a column the same value, in a part that stores some columns. */
-  private static boolean computesAlike(
-      String name, List<String> held, TableDefinition one, TableDefinition other) {
-    Optional<ColumnDefinition> first = one.column(name);
-    Optional<ColumnDefinition> second = other.column(name);
-    if (held.contains(name) || first.isEmpty() || second.isEmpty()) {
-      return true; // the latter is a name that an expression defines itself
-    }
-    Optional<Expression> value = first.get().expression();
-    Set<String> inputs = new TreeSet<>();
-    value.ifPresent(any -> any.collectNames(inputs));
-    return value.map(Expression::text).equals(second.get().expression().map(Expression::text))
-        && (value.isPresent() || first.get().type().nullable() == second.get().type().nullable())
-        && inputs.stream()
-            .allMatch(input -> input.equals(name) || computesAlike(input, held, one, other));
+    protocol.fetchToDetached(from.ensemble().session(), from.paths(), meant, forced, check);
   }
 
   /** A part does not say by which keys and indexes it was written, so ATTACH could not tell. */

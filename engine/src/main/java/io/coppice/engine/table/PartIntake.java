@@ -45,6 +45,7 @@ import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableDependencies;
 import io.coppice.parts.write.FrozenFile;
 import io.coppice.parts.write.PartChange;
+import io.coppice.replicated.znode.TableSchema;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
@@ -183,6 +184,25 @@ public final class PartIntake {
       throws IOException {
     admit(
         directory, directory, name, fromAnotherTable(source, original, List.of(), directory, name));
+  }
+
+  /**
+   * Prepares the parts of a FETCH for {@code detached/}. They do not say which defaults gave the
+   * values of the columns that they lack, so a later ATTACH could not store those.
+   */
+  public void fetched(TableSchema source, Map<PartName, String> directories) throws IOException {
+    List<String> shared =
+        definition.storedColumns().stream()
+            .map(ColumnDefinition::name)
+            .filter(name -> source.type(name).isPresent())
+            .toList();
+    for (Map.Entry<PartName, String> part : directories.entrySet()) {
+      // The source's whole definition is read only if it matters: it may be unsupported here.
+      if (!columnNames(table.directory(), part.getValue()).containsAll(shared)) {
+        storeDefaults(
+            table.definition(source.appliedTo(table.create())), part.getValue(), part.getKey());
+      }
+    }
   }
 
   /**
@@ -412,11 +432,21 @@ public final class PartIntake {
       String directory,
       PartName name)
       throws IOException {
-    // This table's settings say whether files are synced.
-    TableDefinition original = withoutOtherTtl(source.with(definition.settings()), definition);
     if (!pending.isEmpty()) {
-      replace(directory, name, pending, original);
+      replace(directory, name, pending, forRewriting(source));
     }
+    storeDefaults(source, directory, name);
+    List<Command> commands = new ArrayList<>(unfit(create, source, table.create(), definition));
+    if (!definition.ttl().isEmpty()
+        && !DetachedHistory.ttlRules(create).equals(DetachedHistory.ttlRules(table.create()))) {
+      commands.add(new Alter.MaterializeTtl(Optional.empty()));
+    }
+    return commands;
+  }
+
+  /** Stores the values that a part has in its own table, where this table would give it others. */
+  private void storeDefaults(TableDefinition source, String directory, PartName name)
+      throws IOException {
     Set<String> shared =
         definition.storedColumns().stream().map(ColumnDefinition::name).collect(Collectors.toSet());
     List<Command> defaults =
@@ -424,14 +454,13 @@ public final class PartIntake {
             .filter(one -> shared.contains(((Alter.MaterializeElement) one).name()))
             .toList();
     if (!defaults.isEmpty()) {
-      replace(directory, name, defaults, original);
+      replace(directory, name, defaults, forRewriting(source));
     }
-    List<Command> commands = new ArrayList<>(unfit(create, source, table.create(), definition));
-    if (!definition.ttl().isEmpty()
-        && !DetachedHistory.ttlRules(create).equals(DetachedHistory.ttlRules(table.create()))) {
-      commands.add(new Alter.MaterializeTtl(Optional.empty()));
-    }
-    return commands;
+  }
+
+  /** This table's settings say whether files are synced. */
+  private TableDefinition forRewriting(TableDefinition source) {
+    return withoutOtherTtl(source.with(definition.settings()), definition);
   }
 
   /** Either sorting key may be the longer one, if the part lacks the further columns of ours. */
@@ -614,10 +643,12 @@ public final class PartIntake {
     Set<String> names = new LinkedHashSet<>();
     Predicate<ColumnDefinition> differs =
         column ->
-            !now.column(column.name())
-                .filter(own -> own.type().equals(column.type()))
-                .flatMap(ColumnDefinition::expression)
-                .equals(column.expression());
+            now.column(column.name())
+                .map(
+                    own ->
+                        !own.type().equals(column.type())
+                            || !own.expression().equals(column.expression()))
+                .orElse(column.expression().isPresent());
     // A default may use an ALIAS or EPHEMERAL column.
     boolean otherInputs =
         old.columns().stream()
