@@ -42,8 +42,19 @@ public final class DetachRecord {
    *
    * @param replicas those that have some of the parts, or have yet to run the DETACH
    * @param superset whether one of them may also have all that this replica has
+   * @param merged their copies that have some of the parts. A copy may have further rows
    */
-  public record Gap(List<PartName> parts, List<String> replicas, boolean superset) {}
+  public record Gap(
+      String origin,
+      List<PartName> parts,
+      List<String> replicas,
+      boolean superset,
+      List<PartName> merged) {
+    /** Whether attaching a copy of this replica would keep another replica from filling the gap. */
+    public boolean needsOtherCopyOf(String copyOrigin, PartName copy) {
+      return origin.equals(copyOrigin) && merged.stream().anyMatch(other -> !other.disjoint(copy));
+    }
+  }
 
   /** The operations that record a DETACH. No part can come into the ranges any more. */
   public static List<Op> creation(Tenure tenure, List<PartName> ranges) {
@@ -198,17 +209,22 @@ public final class DetachRecord {
         parts.stream().filter(part -> attached.overlapping(part).isEmpty()).sorted().toList();
     List<PartName> missing = without(detached, copies);
     List<String> replicas = new ArrayList<>();
+    List<PartName> merged = new ArrayList<>();
     boolean superset = false;
     for (String other : AttachedBlocks.otherRecorders(tenure)) {
-      List<PartName> theirs = without(detached, attached.copiesOf(other).orElse(parts));
-      if (!attached.isDone(other) && !theirs.containsAll(missing)) {
+      List<PartName> theirs = attached.copiesOf(other).orElse(parts);
+      List<PartName> lacking = without(detached, theirs);
+      if (!attached.isDone(other) && !lacking.containsAll(missing)) {
         replicas.add(other);
-        superset |= missing.containsAll(theirs);
+        superset |= missing.containsAll(lacking);
+        theirs.stream()
+            .filter(copy -> !missing.stream().allMatch(copy::disjoint))
+            .forEach(merged::add);
       }
     }
     return replicas.isEmpty()
         ? Optional.empty()
-        : Optional.of(new Gap(missing, replicas, superset));
+        : Optional.of(new Gap(origin, missing, replicas, superset, merged));
   }
 
   /** The parts that share no block with any copy. */

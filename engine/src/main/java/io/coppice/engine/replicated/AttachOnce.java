@@ -104,7 +104,7 @@ final class AttachOnce {
       before = setAsideCount;
       chosen.clear();
       for (String detached : PartitionCommands.attachable(table, partition, origins)) {
-        if (detach(detached).isEmpty() || admit(detached)) {
+        if (detach(detached).isEmpty() || (!isLeftToOthers(detached) && admit(detached))) {
           chosen.add(detached);
         }
       }
@@ -113,6 +113,11 @@ final class AttachOnce {
       chosen.forEach(one -> MissedAlters.requireHarmless(replica, one, notes.get(one)));
     }
     return chosen;
+  }
+
+  /** Another replica has these rows in one part with rows that this replica lacks. */
+  private boolean isLeftToOthers(String detached) {
+    return gaps.stream().anyMatch(gap -> gap.needsOtherCopyOf(origin(detached), part(detached)));
   }
 
   private String readOrigin(String detached) throws IOException {
