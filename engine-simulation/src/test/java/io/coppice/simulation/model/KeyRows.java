@@ -31,6 +31,9 @@ final class KeyRows {
   /** The schema and the time for which background work adds no state, to spare that search. */
   private List<Object> closedFor = List.of();
 
+  /** Computed at its first use, and 0 before. */
+  private int hash;
+
   private KeyRows(Set<List<Row>> states) {
     Impossible.unless(!states.isEmpty(), "the rows of a key are in no state that allows this");
     this.states = states;
@@ -270,6 +273,9 @@ final class KeyRows {
 
   @Override
   public int hashCode() {
-    return states.size();
+    if (hash == 0) {
+      hash = states.hashCode();
+    }
+    return hash;
   }
 }

@@ -100,6 +100,7 @@ final class Model {
             state.beforePause = Optional.of(state.copy());
           }
           state.paused.addAll(pieces);
+          state.isPaused = true;
           state.tables.values().forEach(ModelTable::forgetChanges);
           applyPaused(state, done::contains, nowSeconds, choices);
         });
@@ -134,6 +135,7 @@ final class Model {
             }
           }
           state.paused.clear();
+          state.isPaused = false;
           state.beforePause = Optional.empty();
           state.tables.values().forEach(table -> table.arriving.clear());
         });

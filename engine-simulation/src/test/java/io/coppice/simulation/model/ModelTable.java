@@ -341,6 +341,6 @@ final class ModelTable {
 
   @Override
   public int hashCode() {
-    return Objects.hash(keys.keySet(), ids.keySet(), positions);
+    return Objects.hash(keys, ids, positions);
   }
 }

@@ -324,8 +324,10 @@ final class PartActions {
         && change.either()) {
       source = table.alteredAlike(source);
     }
+    // Each part is a retry or not by itself. So a paused drop or mutation can remove the first
+    // copy of a part that was left out, and miss the other parts.
     Set<Long> present =
-        table.schema.fold() != Fold.NONE || table.schema.expires()
+        table.schema.fold() != Fold.NONE || table.schema.expires() || change.state().isPaused
             ? Set.copyOf(table.additions.keySet())
             : table.rows().filter(Row::active).map(Row::serial).collect(Collectors.toSet());
     // A replica copies one partition after another, so an error may leave the second out.

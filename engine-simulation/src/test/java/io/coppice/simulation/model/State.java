@@ -36,6 +36,9 @@ final class State {
    */
   final List<Step> late = new ArrayList<>();
 
+  /** Whether a statement is paused, even if all its pieces have taken effect. */
+  boolean isPaused;
+
   boolean hasView;
 
   /** Whether the view has ever needed whole blocks. */
@@ -66,6 +69,7 @@ final class State {
     copy.paused.addAll(paused);
     copy.beforePause = beforePause;
     copy.late.addAll(late);
+    copy.isPaused = isPaused;
     copy.hasView = hasView;
     copy.hadWholeBlocks = hadWholeBlocks;
     copy.targetHasPartitions = targetHasPartitions;
@@ -120,6 +124,6 @@ final class State {
 
   @Override
   public int hashCode() {
-    return Objects.hash(tables, paused.size());
+    return Objects.hash(tables, paused.stream().map(Step::piece).toList(), late.size());
   }
 }
