@@ -186,6 +186,9 @@ final class IntegerArithmetic {
 
   private static Kernel wide(Operation operation, DataType a, DataType b, DataType result) {
     Kernel exact = bigKernel(operation, a, b, result);
+    if ((operation.intDiv() || operation.modulo()) && !a.isFloat() && !b.isFloat()) {
+      return Overflow.either(narrowDivision(operation, a, b, result), exact);
+    }
     WideIntegers.Arithmetic operator =
         switch (operation) {
           case PLUS -> WideIntegers.Arithmetic.ADD;
@@ -201,6 +204,23 @@ final class IntegerArithmetic {
                     operator.apply(WideIntegers.of(args[0], a), WideIntegers.of(args[1], b)),
                     result),
             exact);
+  }
+
+  /** For positive numbers of up to 63 bits, where all kinds of quotient or remainder agree. */
+  private static Kernel narrowDivision(
+      Operation operation, DataType a, DataType b, DataType result) {
+    long most = Long.MAX_VALUE;
+    LongBinaryOperator operator =
+        operation.modulo()
+            ? (x, y) -> Overflow.within(x, 0, most) % Overflow.within(y, 1, most)
+            : (x, y) -> Overflow.within(x, 0, most) / Overflow.within(y, 1, most);
+    DataType held = Types.big(result) ? PlainType.INT64 : result;
+    return (args, rows) -> {
+      Values.Longs numbers =
+          Loops.longs(
+              WideIntegers.narrow(args[0], a), WideIntegers.narrow(args[1], b), held, operator);
+      return Types.big(result) ? WideIntegers.of(numbers, held) : numbers;
+    };
   }
 
   /** Both taken for signed numbers of their own widths, as there. */
@@ -230,7 +250,7 @@ final class IntegerArithmetic {
     return Math.abs(divisor);
   }
 
-  private static Kernel bigKernel(Operation operation, DataType a, DataType b, DataType result) {
+  static Kernel bigKernel(Operation operation, DataType a, DataType b, DataType result) {
     DataType left = operand(operation, a, b);
     DataType right = operand(operation, b, a);
     return (args, rows) -> {
