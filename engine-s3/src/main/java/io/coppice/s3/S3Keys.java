@@ -49,7 +49,8 @@ final class S3Keys implements AwsCredentialsProvider {
     if (hasControlCharacter(endpoint.accessKey() + endpoint.sessionToken())) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "the access key or session token for %s has a control character",
+          "the access key or session token for %s has a control character; look for a line"
+              + " break or a tab that was copied with it",
           endpoint);
     }
   }

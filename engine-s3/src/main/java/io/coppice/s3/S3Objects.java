@@ -116,7 +116,8 @@ final class S3Objects implements ObjectStore {
         body.abort();
         throw EngineException.of(
             ErrorCode.S3_ERROR,
-            "can't read %s: %d bytes, more than the limit of %d",
+            "can't read %s: %d bytes, more than the limit of %d for an object of this kind;"
+                + " check whether the object was replaced or damaged",
             object(key).url(),
             length,
             limitBytes);

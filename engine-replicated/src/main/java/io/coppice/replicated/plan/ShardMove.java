@@ -151,7 +151,7 @@ public final class ShardMove {
         throw replica.error(
             ErrorCode.TIMEOUT_EXCEEDED,
             "partition %s was not moved in %d attempts, the last because %s; try again when"
-                + " the tables are quiet",
+                + " fewer inserts, mutations and ALTERs run on the two tables",
             partition,
             attempt,
             conflict.getMessage());

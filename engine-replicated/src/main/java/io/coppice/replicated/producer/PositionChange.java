@@ -26,7 +26,7 @@ public record PositionChange(
     public Overtaken(String table) {
       super(
           ErrorCode.ABORTED,
-          table + ": another insert of the same producer came first; send this one again");
+          table + ": another insert of the same producer came first; send the failed insert again");
     }
   }
 }

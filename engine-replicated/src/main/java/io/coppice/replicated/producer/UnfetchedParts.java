@@ -43,7 +43,9 @@ public final class UnfetchedParts {
           .replica()
           .error(
               ErrorCode.TOO_FEW_LIVE_REPLICAS,
-              "a replica has left, and fewer than the quorum of %d are active; start others or lower insert_quorum",
+              "the producer's rows cannot reach their quorum: a replica has left, and fewer"
+                  + " than the quorum of %d are active; start more replicas, or lower"
+                  + " insert_quorum",
               quorum);
     }
     long pointer = active.stream().mapToLong(Peer::logPointer).min().orElse(0);

@@ -114,8 +114,9 @@ public final class LookupDigests {
     if (!text.isEmpty() && !text.startsWith(HEAD)) {
       throw EngineException.of(
           ErrorCode.UNKNOWN_FORMAT_VERSION,
-          "the table's %s or %s is damaged, or a newer release wrote it; if a newer"
-              + " release has run here, use that release",
+          "the table's file %s or its znode %s is damaged, or a newer release wrote it."
+              + " Both hold checksums of the dictionaries and Join tables that mutations have"
+              + " read; if a newer release has run here, use that release",
           FILE,
           NODE);
     }

@@ -78,7 +78,9 @@ public final class MutationSets {
           .replica()
           .error(
               ErrorCode.SET_SIZE_LIMIT_EXCEEDED,
-              "ZooKeeper holds too many results of subqueries; wait until all replicas have finished their mutations, or change fewer rows at a time");
+              "can't start the mutation: ZooKeeper holds too many results of subqueries for"
+                  + " this table's mutations; wait until all replicas have finished their"
+                  + " mutations, or change fewer rows at a time");
     }
     // The commands have the digests, so equal names mean equal pieces.
     String head = text.substring(0, offset);

@@ -273,7 +273,7 @@ public record Replica(
     if (schemaVersion > local.history().version()) {
       throw error(
           ErrorCode.TABLE_IS_READ_ONLY,
-          "the replica was restored during the insert; send it again");
+          "the replica was restored during the insert; send the insert again");
     }
   }
 

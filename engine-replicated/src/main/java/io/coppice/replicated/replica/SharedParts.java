@@ -104,7 +104,8 @@ public final class SharedParts {
             () ->
                 new EngineException(
                     ErrorCode.ABORTED,
-                    "the shared table is closed or has not started yet; see system.replicas"));
+                    "the shared table is closed or has not started yet; try again when"
+                        + " system.replicas shows it as writable"));
   }
 
   /** Creates the znodes of a new table, and opens a writer unless this process has an open one. */

@@ -170,7 +170,8 @@ public record SharedState(
       throw EngineException.of(
           ErrorCode.CHECKSUM_DOESNT_MATCH,
           "%s is damaged: this copy of a shared table's part list does not match its"
-              + " checksum; if ZooKeeper still has the table, read it with sharedTable",
+              + " checksum; if ZooKeeper still has the table, read the table with the table"
+              + " function sharedTable",
           name);
     }
     return new SharedState(

@@ -163,8 +163,9 @@ public final class Restoration {
         RestoreReservation.of(session, replica)
             .map(
                 one ->
-                    (". The table waits for replica %s to restore it. If that replica is gone for"
-                            + " good, set %s = 1")
+                    (". The table waits for replica %s to restore it. If that replica is"
+                        + " gone for good, set %s = 1 to restore the table from this replica,"
+                        + " which can lose rows that only the other replica had")
                         .formatted(one.replica(), ChangeKeys.COPPICE_ALLOW_ROW_LOSS))
             .orElse(""));
   }
@@ -328,7 +329,8 @@ public final class Restoration {
     if (replica.parts().active().stream().anyMatch(part -> part.name().patch())) {
       throw replica.error(
           ErrorCode.NOT_IMPLEMENTED,
-          "can't restore the table from this replica: it has patch parts, which refer to the old part names; restore a ClickHouse replica first");
+          "can't restore the table from this replica: it has patch parts, which refer to"
+              + " parts by names that the restore would change; restore a ClickHouse replica first");
     }
     List<Op> ops =
         new ArrayList<>(

@@ -164,8 +164,9 @@ final class SavedParts {
       if (!forced) {
         throw replica.error(
             ErrorCode.CANNOT_RESTORE_TABLE,
-            "the unfinished mutations of part %s fail: %s. With %s = 1 the part is restored"
-                + " as it was before those mutations",
+            "the unfinished mutations of part %s fail: %s. Fix that cause, or restore"
+                + " another replica first. With %s = 1 the part is restored as it was before those"
+                + " mutations",
             part,
             e.getMessage(),
             ChangeKeys.COPPICE_ALLOW_ROW_LOSS);

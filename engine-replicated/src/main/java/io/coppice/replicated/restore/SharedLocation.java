@@ -121,8 +121,9 @@ public record SharedLocation(SharedState state, NavigableMap<PartName, String> m
         prefix,
         store.address(),
         found.isEmpty()
-            ? "none begins with it, and '' names all"
-            : "these begin with it: " + String.join(", ", found));
+            ? "no location begins with that text; give '' as the location to get a list of"
+                + " the locations"
+            : "give one of the locations that begin with it: " + String.join(", ", found));
   }
 
   private static Map<Manifest.Note, String> laterInserts(ObjectStore store, SharedState state)

@@ -643,8 +643,8 @@ public final class ReplicatedTable {
         && !restarter.await(replica.progress(), HIDDEN_WAIT, any -> showsTransactions(last))) {
       throw replica.error(
           ErrorCode.REPLICA_IS_NOT_IN_QUORUM,
-          "part %s waits for the other parts of a transaction; ask another replica, or run"
-              + " SYSTEM SYNC REPLICA",
+          "this replica can't show part %s yet, because the part waits for the other parts"
+              + " of a transaction; ask another replica, or run SYSTEM SYNC REPLICA",
           hidden.get(0));
     }
   }
@@ -729,7 +729,7 @@ public final class ReplicatedTable {
     if (parts.isEmpty()) {
       throw replica.error(
           ErrorCode.PARTITION_DOESNT_EXIST,
-          "%s has no such parts; check the partition or part name",
+          "can't fetch: the replica %s has no such parts; check the partition or part name",
           best.paths().root());
     }
     Disk disk = replica.local().directory();
@@ -744,7 +744,8 @@ public final class ReplicatedTable {
                         () ->
                             replica.error(
                                 ErrorCode.NO_REPLICA_HAS_PART,
-                                "part %s was removed meanwhile; try again",
+                                "can't fetch part %s: it was removed meanwhile from the"
+                                    + " source table, perhaps by a merge; try again",
                                 part)),
                 true,
                 restarter::requireOpen));
@@ -871,8 +872,9 @@ public final class ReplicatedTable {
                   && mutation.parsedCommands().orElse(List.of()).stream().anyMatch(matters)) {
                 throw replica.error(
                     ErrorCode.BAD_ARGUMENTS,
-                    "can't fetch from %s, whose parts still await an ALTER; wait for its mutation"
-                        + " %s, or set %s = 1 to fetch the parts unchanged",
+                    "can't fetch from %s, whose parts still await an ALTER; wait for its"
+                        + " mutation %s, or set %s = 1 to fetch the parts unchanged, with columns"
+                        + " that may not match the table's definition",
                     from.root(),
                     id,
                     ChangeKeys.COPPICE_ALLOW_ROW_LOSS);
