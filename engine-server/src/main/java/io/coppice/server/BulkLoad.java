@@ -412,7 +412,8 @@ public final class BulkLoad implements AutoCloseable {
           throw EngineException.of(
               ErrorCode.BAD_ARGUMENTS,
               "nothing was loaded: an earlier load with the id '%s' has stored different"
-                  + " parts; drop its partitions to repeat it, or choose another id to add these rows",
+                  + " parts; to replace the earlier load, drop its partitions first. To add these"
+                  + " rows as well, choose another id",
               id.get());
         }
       }

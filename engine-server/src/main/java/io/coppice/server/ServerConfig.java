@@ -215,7 +215,8 @@ public record ServerConfig(SortedMap<String, String> values) {
   private static EngineException blank(String key) {
     return EngineException.of(
         ErrorCode.INVALID_CONFIG_PARAMETER,
-        "the configuration's %s has no value; an empty text, as for no password, is written ''",
+        "the configuration's %s has no value; give it one, or write '' if you mean an empty"
+            + " text, such as no password",
         key);
   }
 

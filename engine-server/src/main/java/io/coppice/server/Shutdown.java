@@ -63,7 +63,9 @@ final class Shutdown {
         if (time.monotonicNanos() - untilNanos >= 0) {
           throw EngineException.of(
               ErrorCode.TIMEOUT_EXCEEDED,
-              "after shutdown_timeout, %d s, the server was still %s; the next start recovers what was left",
+              "the server did not stop in time: after shutdown_timeout, %d s, the server"
+                  + " was still %s; the next start recovers what was left. If this repeats, raise"
+                  + " shutdown_timeout",
               limit.toSeconds(),
               doing);
         }

@@ -50,7 +50,8 @@ public final class StorageSection {
     if ((path + "/").startsWith(KEY) && Set.copyOf(names).size() < names.size()) {
       throw EngineException.of(
           ErrorCode.EXCESSIVE_ELEMENT_IN_CONFIG,
-          "the configuration's %s has a key twice; several disks are a list, as in disk: [a, b]",
+          "the configuration's %s has a key twice; write each key once, and give several"
+              + " disks as a list, as in disk: [a, b]",
           path);
     }
     if (path.matches(KEY + "policies/[^/]+/volumes")) {

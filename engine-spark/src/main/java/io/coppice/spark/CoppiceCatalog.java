@@ -135,7 +135,7 @@ public final class CoppiceCatalog implements TableCatalog, SupportsNamespaces {
     return EngineException.of(
         ErrorCode.NOT_IMPLEMENTED,
         "the Spark catalog %s cannot create, alter or drop tables; use Coppice's SQL, or"
-            + " the option create of a write",
+            + " give a CREATE TABLE statement in the option 'create' when you write a DataFrame",
         name);
   }
 

@@ -43,7 +43,8 @@ public final class CoppiceSource implements TableProvider, DataSourceRegister {
     if (partitioning.length > 0) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "a table is partitioned by its own PARTITION BY; leave out partitionBy and bucketBy");
+          "Spark cannot choose the partitions of a Coppice table, which is partitioned by"
+              + " its own PARTITION BY; leave out partitionBy and bucketBy");
     }
     return new SparkTable(Options.NONE.with(options), schema);
   }

@@ -91,7 +91,9 @@ final class PartRequests extends Handler.Abstract {
     if ("true".equals(asked.getValue("compress")) || !NUMBER.matcher(wanted).matches()) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "a request for a part must have compress=false, and a number as client_protocol_version");
+          "a request for a part must have compress=false, and a number as"
+              + " client_protocol_version; this port is only for replicas that fetch parts, so"
+              + " send queries to http_port");
     }
     Served served =
         Optional.ofNullable(endpoints.get(endpoint))
@@ -104,7 +106,8 @@ final class PartRequests extends Handler.Abstract {
       throw EngineException.of(
           ErrorCode.NO_SUCH_INTERSERVER_IO_ENDPOINT,
           "there is no endpoint '%s' here: this server does not serve that replica, whose"
-              + " table may be detached, dropped or still starting",
+              + " table may be detached, dropped or still starting; check system.replicas on the"
+              + " server that was asked for the part",
           endpoint);
     }
     int version = Math.min(PartWire.VERSION, Integer.parseInt(wanted));

@@ -97,8 +97,9 @@ final class Bodies {
     if (size < 0 || size > MAX_FRAME_BYTES) {
       throw EngineException.of(
           ErrorCode.TOO_LARGE_SIZE_COMPRESSED,
-          "the request has a frame of %d bytes, expected at most %d; check that the body"
-              + " is compressed as the request says",
+          "the request has a compressed frame of %d bytes, expected at most %d; with"
+              + " decompress=1 the body must be in ClickHouse's own compressed format, so leave"
+              + " that parameter out for any other body",
           Integer.toUnsignedLong(size),
           MAX_FRAME_BYTES);
     }

@@ -83,7 +83,9 @@ final class RequestParameters {
     } catch (IllegalArgumentException e) {
       throw new EngineException(
           ErrorCode.BAD_ARGUMENTS,
-          "the URL or the header Authorization can't be decoded: " + e.getMessage(),
+          "the URL or the header Authorization can't be decoded; check that the URL's"
+              + " parameters are percent-encoded, and that the header is Basic with user:password"
+              + " in Base64: " + e.getMessage(),
           e);
     }
     String name = either("user", "X-ClickHouse-User").orElse(basic[0]);
@@ -154,8 +156,9 @@ final class RequestParameters {
     if (structure == null && types == null) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "the form has the file %s, which is an external table: give %s_structure or %s_types; the"
-              + " rows of an INSERT are the whole body",
+          "the form has the file %s, which is an external table: give %s_structure or"
+              + " %s_types as a parameter to describe its columns. If the file has the rows of an"
+              + " INSERT, send it as the whole body, without a form",
           name,
           name,
           name);

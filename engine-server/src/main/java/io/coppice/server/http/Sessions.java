@@ -86,7 +86,8 @@ final class Sessions {
       throw EngineException.of(
           ErrorCode.SESSION_NOT_FOUND,
           "session %s does not exist or has expired, and %d of at most %d sessions of this"
-              + " user are open; begin a new session without session_check, or let one expire",
+              + " user are open; leave out session_check to begin a new session. If the user is at"
+              + " that limit, reuse an open session or wait until one expires",
           id.get(),
           open,
           MAX_FOR_USER);

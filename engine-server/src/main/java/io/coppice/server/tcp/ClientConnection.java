@@ -179,8 +179,9 @@ final class ClientConnection implements AutoCloseable {
     if (hello.user().equals(BY_SECRET)) {
       throw new EngineException(
           ErrorCode.AUTHENTICATION_FAILED,
-          "authentication by a cluster's secret is not supported; give the replica a user"
-              + " and a password");
+          "authentication by a cluster's secret is not supported; in the cluster"
+              + " configuration of the connecting server, replace the secret by a user and a"
+              + " password for each replica");
     }
     Account user =
         admission.login(
