@@ -137,7 +137,8 @@ public final class Engine implements AutoCloseable {
           "the data directory "
               + config.disk().describe("")
               + " can't be opened: "
-              + IoFailures.describe(e),
+              + IoFailures.describe(e)
+              + ". Check the path, its permissions and the disk, and open it again",
           e);
     }
   }
@@ -239,7 +240,7 @@ public final class Engine implements AutoCloseable {
     } catch (IOException e) {
       throw new EngineException(
           ErrorCode.CANNOT_STATVFS,
-          "can't measure the free disk space: " + IoFailures.describe(e),
+          "can't measure the free disk space: " + IoFailures.describe(e) + ". Check that the disk of the data directory is mounted and readable",
           e);
     }
   }

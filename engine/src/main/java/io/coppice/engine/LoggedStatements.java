@@ -105,8 +105,8 @@ public final class LoggedStatements {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
           "table %s would be created or replaced on only this replica of its Replicated"
-              + " database; run the statement again as SQL, in Java through a Session, so that"
-              + " it reaches all replicas",
+              + " database; run the statement again, so that it reaches all replicas. In Java, run"
+              + " it as SQL through a Session",
           table.text());
     }
   }
@@ -422,8 +422,9 @@ public final class LoggedStatements {
       if (!ClusterKeys.DATABASE_REPLICATED_ALWAYS_DETACH_PERMANENTLY.in(settings)) {
         throw refused(
             ErrorCode.INCORRECT_QUERY,
-            "DETACH needs PERMANENTLY, or database_replicated_always_detach_permanently = 1;"
-                + " to only restart a table, use SYSTEM RESTART REPLICA");
+            "DETACH needs PERMANENTLY; add that word, or set"
+                + " database_replicated_always_detach_permanently = 1; to only restart a table,"
+                + " use SYSTEM RESTART REPLICA");
       }
       return List.of(
           new Detach(false, detach.name(), detach.ifExists(), true, detach.sync(), detach.kind()));
@@ -443,8 +444,8 @@ public final class LoggedStatements {
     if (given.view().flatMap(CreateTable.Source.View::refresh).isPresent()) {
       throw refused(
           ErrorCode.NOT_IMPLEMENTED,
-          "REFRESH is not supported, because each replica would run it; create the view in another"
-              + " database of one server");
+          "REFRESH is not supported, because each replica would run it; create the view on"
+              + " one server, in a database that is not Replicated");
     }
     CreateTable create = withAllowedArguments(given, settings);
     String engineName =

@@ -241,9 +241,10 @@ public final class ObjectStorage {
     if (own.isCopy()) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "can't remove foreign objects of disk %s: the disk's local directory may be a"
-              + " copy, and the server with the original may still need those objects. If no"
-              + " server will use the original again, delete %s and restart",
+          "can't remove foreign objects of disk %s: these are objects that the disk did not"
+              + " write itself. The disk's local directory may be a copy, and the server with the"
+              + " original may still need those objects. If no server will use the original"
+              + " again, delete %s and restart",
           disk.name(),
           own.describe(CopiedMetadata.FILE));
     }
@@ -282,7 +283,8 @@ public final class ObjectStorage {
   private static EngineException failed(String what, String disk, IOException e) {
     return new EngineException(
         ErrorCode.CANNOT_OPEN_FILE,
-        "can't %s of disk %s: %s".formatted(what, disk, IoFailures.describe(e)),
+        ("can't %s of disk %s: %s. Check the disk's local directory and its bucket, and try"
+            + " again").formatted(what, disk, IoFailures.describe(e)),
         e);
   }
 

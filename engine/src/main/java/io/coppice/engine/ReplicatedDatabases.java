@@ -615,7 +615,8 @@ public final class ReplicatedDatabases {
     if (removals.isEmpty()) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "%s: there is no such replica; system.clusters names them",
+          "%s: there is no such replica; system.clusters lists the replicas of each"
+              + " Replicated database",
           drop.text());
     }
     removals.forEach(Runnable::run);

@@ -130,8 +130,8 @@ public final class AccessBackup {
   private static EngineException notUnderstood(String what, String consequence) {
     return EngineException.of(
         ErrorCode.INCORRECT_ACCESS_ENTITY_DEFINITION,
-        "%s in the backup cannot be parsed, so %s restored; restore it with the release"
-            + " that wrote the backup, or create it again",
+        "%s in the backup cannot be parsed, so %s restored; run the RESTORE with the"
+            + " release that wrote the backup, or create what is missing again",
         what,
         consequence);
   }

@@ -94,7 +94,8 @@ final class AccessChanges {
       if (text.length() > EntityText.MAX_CHARS) {
         throw EngineException.of(
             ErrorCode.LIMIT_EXCEEDED,
-            "%s would take more than %d characters; grant whole databases, or use several roles",
+            "%s would take more than %d characters to store, with its grants and settings;"
+                + " grant whole databases, or use several roles",
             entity.described(),
             EntityText.MAX_CHARS);
       }
@@ -135,7 +136,7 @@ final class AccessChanges {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
             "there is no access storage %s to write to; this server stores users and roles"
-                + " in %s, so name that or leave IN out",
+                + " in %s, so write that name after IN, or leave the IN clause out",
             in.storage(),
             storage);
       }

@@ -269,8 +269,9 @@ public final class AccessControl {
     if (!now.unreadable().isEmpty() && !now.isConfigured(access.user())) {
       throw EngineException.of(
           ErrorCode.ACCESS_DENIED,
-          "%s cannot be parsed and may hold a restriction, so only the users of the"
-              + " configuration file can work; the server's log says what to repair",
+          "the stored access definition %s cannot be parsed and may hold a restriction, so"
+              + " only the users of the configuration file can run statements; the server's log"
+              + " says what to repair",
           now.unreadable().get(0));
     }
     return access;

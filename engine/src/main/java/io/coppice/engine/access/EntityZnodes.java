@@ -99,7 +99,8 @@ final class EntityZnodes {
     }
     throw EngineException.of(
         ErrorCode.KEEPER_EXCEPTION,
-        "the access entities at %s in ZooKeeper keep changing; try again",
+        "can't read the users, roles and policies at %s in ZooKeeper, because they keep"
+            + " changing; try again",
         path);
   }
 

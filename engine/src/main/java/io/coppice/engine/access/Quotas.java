@@ -190,7 +190,8 @@ public final class Quotas {
     if (!quota.keys().isEmpty()) {
       throw EngineException.of(
           ErrorCode.QUOTA_REQUIRES_CLIENT_KEY,
-          "%s needs a quota_key from the client",
+          "%s needs a quota_key from the client, because it counts the usage of each key"
+              + " separately; send one, for example as the URL parameter quota_key",
           quota.described());
     }
     return "";

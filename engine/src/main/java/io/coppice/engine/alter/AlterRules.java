@@ -154,7 +154,8 @@ final class AlterRules {
       if (READ_ONLY_SETTINGS.contains(name)) {
         throw EngineException.of(
             ErrorCode.READONLY_SETTING,
-            "setting %s is read only: it is set when the table is created",
+            "setting %s is read only: it is set when the table is created; for another"
+                + " value, copy the rows into a new table",
             name);
       }
     }
@@ -441,7 +442,7 @@ final class AlterRules {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
             "the primary key must stay a prefix of the sorting key: at position %d expected"
-                + " %s, found %s",
+                + " %s, found %s; begin the new ORDER BY with the columns of the primary key",
             i + 1,
             primary.get(i).text(),
             i < elements.size() ? elements.get(i).text() : "the end");

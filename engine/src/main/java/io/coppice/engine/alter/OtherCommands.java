@@ -85,8 +85,8 @@ final class OtherCommands {
     } else if (command instanceof Alter.ModifyQuery) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "MODIFY QUERY changes only a materialized view, and this table is none; leave"
-              + " the command out");
+          "MODIFY QUERY changes only a materialized view, and this table is not one; name a"
+              + " materialized view, or leave the command out");
     }
   }
 

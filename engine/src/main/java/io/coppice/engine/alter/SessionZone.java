@@ -230,8 +230,8 @@ public final class SessionZone {
   private static EngineException refused(FunctionCall call) {
     return EngineException.of(
         ErrorCode.NOT_IMPLEMENTED,
-        "%s depends on session_timezone, which is not stored with a mutation; name the"
-            + " zone in the expression",
+        "%s depends on session_timezone, which is not stored with a mutation; name the time"
+            + " zone in the expression, as in toDateTime(x, 'Europe/Berlin')",
         call.text());
   }
 

@@ -69,7 +69,9 @@ record InterruptedRun(TableRestores restores, List<UnfinishedRestore> entries) {
           && (restores.hasRows(wanted) || mayHaveCancelled(share))) {
         throw EngineException.of(
             ErrorCode.CANNOT_RESTORE_TABLE,
-            "another replica may have finished the interrupted RESTORE of table %1$s, so this run would double its rows. Restore the other tables without it, then run SYSTEM ABANDON RESTORE %1$s here",
+            "another replica may have finished the interrupted RESTORE of table %1$s, so"
+                + " this run would double its rows. Run the RESTORE again without this table, then"
+                + " run SYSTEM ABANDON RESTORE %1$s here",
             wanted.create().name().text());
       }
     } catch (IOException e) {

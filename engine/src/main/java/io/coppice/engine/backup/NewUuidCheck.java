@@ -37,9 +37,10 @@ record NewUuidCheck(TableRestores restores) {
             .anyMatch(uuid -> hasReplicasElsewhere(withUuid(stored, uuid)))) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "its ZooKeeper path has the macro {uuid}, and the restored table would get a new"
-              + " UUID, so it would not replicate with any other table; restore ON CLUSTER with"
-              + " all replicas, restore AS another name, or set %s = 1 to restore it as a separate table",
+          "the table's ZooKeeper path has the macro {uuid}, and the restored table would"
+              + " get a new UUID, so it would not replicate with any other table; restore ON"
+              + " CLUSTER with all replicas, restore AS another name, or set %s = 1 to restore it"
+              + " as a separate table",
           BackupSettings.ALLOW_SEPARATE);
     }
   }

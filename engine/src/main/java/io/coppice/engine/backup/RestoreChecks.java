@@ -298,9 +298,10 @@ record RestoreChecks(TableRestores restores) {
     if (mayHaveCancelled(table, wanted) && lost.stream().noneMatch(UnfinishedRestore::closed)) {
       throw EngineException.of(
           ErrorCode.CANNOT_RESTORE_TABLE,
-          "other rows of table %s may have cancelled those of an interrupted RESTORE of"
-              + " this backup, and the record of that RESTORE was lost from ZooKeeper. Leave the"
-              + " table out, or run SYSTEM ABANDON RESTORE %s first to add all rows again",
+          "table %s is empty, but an interrupted RESTORE of this backup may have added rows"
+              + " that other rows have cancelled in a merge. The record of that RESTORE was lost"
+              + " from ZooKeeper. Leave the table out, or run SYSTEM ABANDON RESTORE %s first to"
+              + " add all rows again, which may count some twice",
           table.name().text(),
           table.name().text());
     }
@@ -336,8 +337,9 @@ record RestoreChecks(TableRestores restores) {
       }
       throw EngineException.of(
           ErrorCode.CANNOT_RESTORE_TABLE,
-          "table %s has %d rows%s; restore AS another table, or add to them by SETTINGS"
-              + " allow_non_empty_tables = 1",
+          "table %s has %d rows%s; restore AS another table, or use SETTINGS"
+              + " allow_non_empty_tables = 1 to add the backup's rows to the existing ones, which"
+              + " can double rows",
           table.name().text(),
           rows,
           written.build().min().stream()

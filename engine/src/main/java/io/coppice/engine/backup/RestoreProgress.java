@@ -314,7 +314,9 @@ final class RestoreProgress implements RestoreTarget.Progress {
       if (!added.containsAll(one.share().parts())) {
         throw EngineException.of(
             ErrorCode.CANNOT_RESTORE_TABLE,
-            "restored parts of table %s were dropped meanwhile; run the statement again, unless another run has finished it",
+            "restored parts of table %s were dropped meanwhile, so its RESTORE is"
+                + " incomplete; run the RESTORE again, unless another RESTORE of this backup has"
+                + " completed the table",
             one.table().name().text());
       }
     } catch (IOException e) {

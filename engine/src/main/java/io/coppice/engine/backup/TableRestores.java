@@ -247,8 +247,8 @@ record TableRestores(
       if (!MutationTask.serves(command)) {
         throw EngineException.of(
             ErrorCode.NOT_IMPLEMENTED,
-            "the backup has the unfinished command %s, which is not supported; restore it in"
-                + " ClickHouse",
+            "the backup has the unfinished command %s, which is not supported; restore this"
+                + " table in ClickHouse",
             command.text());
       }
     }
@@ -379,7 +379,9 @@ record TableRestores(
     if (records(table, wanted).findAny().isEmpty()) {
       throw EngineException.of(
           ErrorCode.CANNOT_RESTORE_TABLE,
-          "the RESTORE of table %s has ended meanwhile: another run has finished it, or it was given up. The table keeps the rows that it has",
+          "the RESTORE of table %s has ended meanwhile: another run has finished it, or it"
+              + " was given up. The table keeps the rows that it has; check them before you"
+              + " restore again",
           table.name().text());
     }
   }

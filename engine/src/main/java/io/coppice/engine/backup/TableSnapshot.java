@@ -103,7 +103,8 @@ final class TableSnapshot implements Closeable {
   static EngineException noPartitions(TableName name) {
     return EngineException.of(
         ErrorCode.BAD_ARGUMENTS,
-        "table %s has no partitions, because it is no MergeTree table; leave PARTITIONS out",
+        "table %s has no partitions, because it is not a MergeTree table; leave PARTITIONS"
+            + " out",
         name.text());
   }
 

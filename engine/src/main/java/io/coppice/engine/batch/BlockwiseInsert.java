@@ -262,7 +262,8 @@ public final class BlockwiseInsert implements StorageInsert {
                 "can't insert into "
                     + table.name().text()
                     + ": "
-                    + IoFailures.describe(e.getCause()),
+                    + IoFailures.describe(e.getCause())
+                    + ". Check the disk and its free space before you retry",
                 e.getCause());
       }
     }

@@ -509,8 +509,8 @@ public final class Catalog {
     if (there != null) {
       throw EngineException.of(
           ErrorCode.TABLE_ALREADY_EXISTS,
-          "%s already exists and is not supported here: %s; it is left as it is, drop it in"
-              + " ClickHouse or choose another name",
+          "%s already exists and is not supported here: %s; it is left as it is. Drop it in"
+              + " ClickHouse, or choose another name",
           name.text(),
           there.reason());
     }
@@ -522,7 +522,8 @@ public final class Catalog {
     if (there != null) {
       throw EngineException.of(
           ErrorCode.DATABASE_ALREADY_EXISTS,
-          "database %s already exists and is not supported here: %s; it is left as it is",
+          "database %s already exists and is not supported here: %s; it is left as it is."
+              + " Drop it in ClickHouse, or choose another name",
           database,
           there.reason());
     }
@@ -566,7 +567,7 @@ public final class Catalog {
     IOException failure = journal.failure().orElseThrow();
     return new EngineException(
         ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION,
-        outcome + ", because the disk keeps failing: " + IoFailures.describe(failure),
+        outcome + ", because the disk keeps failing: " + IoFailures.describe(failure) + ". Repair the disk, and check the result before you repeat the statement",
         failure);
   }
 
@@ -844,9 +845,10 @@ public final class Catalog {
     if (there && (used || !(attached || isLeftOver(uuid)))) {
       throw EngineException.of(
           ErrorCode.TABLE_ALREADY_EXISTS,
-          "the directory %s for the table's data already exists%s; name another UUID, or none",
+          "the directory %s for the table's data already exists%s; name another UUID, or"
+              + " leave the UUID out",
           Layout.store(uuid),
-          used ? ", of a database or table" : "");
+          used ? ", and belongs to another database or table" : "");
     }
     for (Disk.Entry dropped : disk.list(Layout.DROPPED, name -> name.endsWith(uuid + Layout.SQL))) {
       if (there) {

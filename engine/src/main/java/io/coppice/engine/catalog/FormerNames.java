@@ -74,8 +74,8 @@ public record FormerNames(Optional<String> label, Map<TableName, List<TableName>
     return EngineException.of(
         ErrorCode.CORRUPTED_DATA,
         "%s is damaged, or a newer release wrote it: expected a list of names in format"
-            + " version 1. Use that release, or delete the file; the view then uses the tables"
-            + " that it names now",
+            + " version 1. Use that release, or delete the file; the view then forgets the renames"
+            + " that it has followed, and uses the tables that it names now",
         place);
   }
 

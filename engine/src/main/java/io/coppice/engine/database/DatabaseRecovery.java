@@ -100,8 +100,9 @@ public record DatabaseRecovery(Engine engine, TableRegistry registry, String dat
       throw EngineException.of(
           ErrorCode.DATABASE_REPLICATION_FAILED,
           "%d of the %d tables of database %s differ from the definitions in ZooKeeper,"
-              + " more than max_broken_tables_ratio allows; the first is %s. Check the"
-              + " database's ZooKeeper path and replica name before you raise that setting",
+              + " more than max_broken_tables_ratio allows; the first is %s. Check the database's"
+              + " ZooKeeper path and replica name. If they are right, raise"
+              + " max_broken_tables_ratio, so that the recovery moves or drops those tables",
           strays.size(),
           all.size(),
           database,

@@ -210,7 +210,8 @@ public record NewTables(
     if (old.isEmpty() && create.mustExist()) {
       throw EngineException.of(
           ErrorCode.UNKNOWN_TABLE,
-          "table %s does not exist; CREATE OR REPLACE TABLE creates it too",
+          "table %s does not exist; to create it if it is missing, use CREATE OR REPLACE"
+              + " TABLE",
           name.text());
     }
     if (old.isPresent() && create.ifNotExists()) {
@@ -239,8 +240,9 @@ public record NewTables(
     if (create.attach() && create.uuid().isEmpty()) {
       throw EngineException.of(
           ErrorCode.INCORRECT_QUERY,
-          "attach table %s with a definition: it needs the UUID of the data; ATTACH TABLE %s"
-              + " brings back a detached table, CREATE TABLE makes a new one",
+          "attach table %s with a definition: it needs the UUID of the data, so add UUID"
+              + " '…' after the name. To bring back a detached table, write only ATTACH TABLE %s."
+              + " To make a new table, use CREATE TABLE",
           name.text(),
           name.text());
     }

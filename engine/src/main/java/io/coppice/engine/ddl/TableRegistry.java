@@ -660,8 +660,9 @@ public final class TableRegistry implements Tables {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
           "temporary table %s: engine %s is not supported. Use Memory, a Log engine, Set,"
-              + " or MergeTree without TTL. Its Replacing, Summing, Aggregating and Coalescing"
-              + " kinds work without TTL, partitions and is_deleted",
+              + " or MergeTree without TTL. The Replacing, Summing, Aggregating and Coalescing"
+              + " kinds of MergeTree also work, if the table has no TTL, PARTITION BY or"
+              + " is_deleted column",
           create.table(),
           engine.name());
     }

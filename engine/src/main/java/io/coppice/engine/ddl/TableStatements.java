@@ -45,7 +45,8 @@ public record TableStatements(
     if (!registry.hasParts(create)) {
       throw EngineException.of(
           ErrorCode.UNKNOWN_STORAGE,
-          "table %s is not a MergeTree table, which this method needs; create it with createStorage",
+          "table %s is not a MergeTree table, which this Java method needs; create it with"
+              + " Engine.createStorage",
           create.table());
     }
     return create(create, allowing);

@@ -53,7 +53,8 @@ public final class Outages {
         if (failure.isPresent()) {
           throw EngineException.of(
               ErrorCode.S3_ERROR,
-              "the object store of disk %s is not available: %s",
+              "the object store of disk %s is not available: %s. Check the disk's endpoint,"
+                  + " its credentials and the network, and try again",
               disk.name(),
               failure.get());
         }

@@ -52,7 +52,8 @@ final class Space {
   static EngineException lacking(TableDefinition table, long bytes) {
     return EngineException.of(
         ErrorCode.NOT_ENOUGH_SPACE,
-        "table %s: no disk that its storage policy allows has room for a part of %d bytes; see system.disks and system.storage_policies",
+        "table %s: no disk that its storage policy allows has room for a part of %d bytes;"
+            + " free some space or add a disk, and see system.disks and system.storage_policies",
         table.name(),
         Math.max(MIN_BYTES, bytes));
   }

@@ -307,7 +307,9 @@ public final class TableDisks {
       if (!kept.containsAll(volume.disks()) || (configured && !next.name().equals(policyName))) {
         throw EngineException.of(
             ErrorCode.INVALID_CONFIG_PARAMETER,
-            "table %s needs storage policy %s to keep the volume %s with the disks %s; a running server can only add to a policy that is in use",
+            "table %s needs storage policy %s to keep the volume %s with the disks %s; a"
+                + " running server can only add to a policy that is in use, so put them back into"
+                + " the configuration",
             create.table(),
             policyName,
             volume.name(),

@@ -187,7 +187,8 @@ public final class CommitRecords {
     if (!abandoned.isEmpty()) {
       throw EngineException.of(
           ErrorCode.CANNOT_WRITE_TO_FILE_DESCRIPTOR,
-          "can't delete the records of failed commits, %s; try again when the disk works",
+          "can't delete the records of failed commits, %s. A restart would carry those"
+              + " commits out, so a retry could double their rows; repair the disk, and try again",
           abandoned);
     }
   }

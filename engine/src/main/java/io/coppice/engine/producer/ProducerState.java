@@ -180,8 +180,8 @@ public final class ProducerState {
     if (number < first()) {
       throw error(
           ErrorCode.ARGUMENT_OUT_OF_BOUND,
-          ("sequence number %s is before %s, where this producer began; send such rows"
-                  + " under another producer name")
+          ("sequence number %s is before %s, where this producer began, so the row would be"
+              + " skipped as a duplicate; send such rows under another producer name")
               .formatted(number, first()));
     }
   }

@@ -198,7 +198,8 @@ final class ReplicaStore implements LocalTable {
             "can't read the detached parts of "
                 + table.name().text()
                 + ": "
-                + IoFailures.describe(e),
+                + IoFailures.describe(e)
+                + ". Check the disk and the permissions of the table's directory detached/",
             e);
       }
     }

@@ -301,7 +301,9 @@ public final class ReplicatedPartitions {
           && SharedHolds.isPlaceholder(table.directory(), "detached/" + detached)) {
         throw replica.error(
             ErrorCode.CORRUPTED_DATA,
-            "can't attach detached/%s, and nothing was attached: the bucket has lost its manifest. Attach it on a replica that has its files, or give it up with DROP DETACHED PART",
+            "can't attach detached/%s, and nothing was attached: the bucket has lost its"
+                + " manifest, the list of the part's files. Attach the part on a replica that has"
+                + " its files, or give it up with DROP DETACHED PART",
             detached);
       }
       // All replicas would try to fetch it.

@@ -1005,9 +1005,9 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
   private static EngineException ttlBeforeRows() {
     return EngineException.of(
         ErrorCode.BAD_ARGUMENTS,
-        "the new TTL could expire rows before this statement has changed them, because an earlier"
-            + " mutation is not finished; see system.mutations, and run SYSTEM START MERGES if"
-            + " they are stopped");
+        "the new TTL could expire rows before this statement has changed them, because an"
+            + " earlier mutation is not finished; see system.mutations, and try again when that"
+            + " mutation is done. Run SYSTEM START MERGES if merges are stopped");
   }
 
   private static Optional<Command> ttlAwaiting(
@@ -1207,7 +1207,7 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
           ErrorCode.NOT_IMPLEMENTED,
           "table %s has replicas of ClickHouse or an earlier release, which would compute"
               + " other values for this mutation; leave out session_timezone and settings that"
-              + " change conversions, or give the JSON as text",
+              + " change conversions, and give JSON values as text",
           name().text());
     }
     Awaited awaited = awaited(settings, sync);

@@ -451,8 +451,9 @@ public final class SkippedAlters {
       throw EngineException.of(
           ErrorCode.TABLE_IS_READ_ONLY,
           "inserts into table %s are refused: an ALTER of %s failed on this shard and was"
-              + " skipped, so it could store other rows than the other shards. Fix what made it"
-              + " fail, and repeat the ALTER or undo it, with IF EXISTS or IF NOT EXISTS where needed",
+              + " skipped, so this shard could store different rows from the other shards. Fix"
+              + " what made the ALTER fail, and repeat the ALTER or undo it, with IF EXISTS or IF"
+              + " NOT EXISTS where needed",
           table.name().text(),
           String.join(", ", rules));
     }

@@ -253,7 +253,8 @@ public final class ThreadScheduler implements Scheduler, AutoCloseable {
           if (interrupted && graceNanos == 0) {
             throw new EngineException(
                 ErrorCode.QUERY_WAS_CANCELLED,
-                "the thread was interrupted while it waited; the work it started continues");
+                "the thread was interrupted while it waited; the work it started continues"
+                    + " in the background, so check the result before you repeat the statement");
           }
           try {
             awaitRaise(seen, interrupted ? Math.min(untilNanos, now + graceNanos) : untilNanos);

@@ -54,7 +54,8 @@ final class BackupCatalog extends ScanCatalog {
     if (!shards.contains(wanted)) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "backup %s has the shards %s; say which one to read",
+          "backup %s has the shards %s; say which one to read with the option shard, or"
+              + " with the second argument of ScanCatalog.ofBackup",
           location,
           shards.isEmpty() ? List.of(1) : shards);
     }

@@ -53,7 +53,8 @@ final class Buckets {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
             "part %s is in the bucket %s, and a serialized split carries no credentials;"
-                + " pass them with Split.withBuckets, which has so far got %s",
+                + " pass the bucket and its credentials to Split.withBuckets. The buckets passed"
+                + " so far are %s",
             group.getValue().get(0),
             group.getKey(),
             buckets);

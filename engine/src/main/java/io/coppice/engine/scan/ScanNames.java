@@ -97,7 +97,9 @@ final class ScanNames {
     if (!hasParts(holder)) {
       throw EngineException.of(
           ErrorCode.UNKNOWN_TABLE,
-          "%s has no MergeTree table %s: its engine is %s, which only Coppice's own SQL reads; query it with that, or store its rows in a table or a materialized view",
+          "%s has no MergeTree table %s: its engine is %s, which only Coppice's own SQL"
+              + " reads; query it with Coppice's SQL, or store its rows in a MergeTree table or a"
+              + " materialized view",
           place,
           name.text(),
           holder.create().engineName());

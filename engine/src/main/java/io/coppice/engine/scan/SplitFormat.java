@@ -120,7 +120,8 @@ final class SplitFormat {
     if (version < 1 || version > VERSION) {
       throw EngineException.of(
           ErrorCode.UNKNOWN_FORMAT_VERSION,
-          "a split has format version %d, expected at most %d; plan and read with the same Coppice",
+          "a split has format version %d, expected at most %d; use the same release of"
+              + " Coppice in the process that plans the scan and in those that read it",
           version,
           VERSION);
     }

@@ -200,8 +200,9 @@ public final class PartFreezer {
       if (!text.matches("[0-9]{1,18}")) {
         throw EngineException.of(
             ErrorCode.INCORRECT_DATA,
-            "%s is damaged: expected the number of the last FREEZE; write a number above"
-                + " those of the directories beside it",
+            "%s is damaged: expected the number of the last FREEZE; replace the file's"
+                + " content by a number that is higher than that of any numbered directory beside"
+                + " it",
             root.describe(INCREMENT));
       }
       last = Long.parseLong(text);

@@ -81,7 +81,8 @@ public final class PartitionIds {
     if (elements.size() != types.size()) {
       throw EngineException.of(
           ErrorCode.INVALID_PARTITION_VALUE,
-          "partition %s has %d elements, expected %d as the partition key of table %s",
+          "partition %s has %d elements, expected %d as the partition key of table %s; give"
+              + " one value for each expression of its PARTITION BY",
           value.text(),
           elements.size(),
           types.size(),

@@ -287,7 +287,9 @@ public final class PartIntake {
         && open(directory, name, definition).markFormat().rows()) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "a part of partition %s has adaptive granularity, and table %s has index_granularity_bytes = 0; use INSERT SELECT",
+          "a part of partition %s has adaptive granularity (granules of varying size), and"
+              + " table %s has index_granularity_bytes = 0, so it takes only granules of a fixed"
+              + " size; copy the rows with INSERT SELECT instead",
           name.partition(),
           table.name().text());
     }
@@ -548,8 +550,8 @@ public final class PartIntake {
               AddedChecks.violated(constraint.expression()))) {
         throw EngineException.of(
             ErrorCode.VIOLATED_CONSTRAINT,
-            "a row for table %s violates its constraint %s; use INSERT SELECT for the other"
-                + " rows, with a WHERE that leaves such rows out",
+            "a row for table %s violates its constraint %s; copy the valid rows with INSERT"
+                + " SELECT instead, with a WHERE that leaves out those that violate it",
             table.name().text(),
             constraint.name());
       }
@@ -568,7 +570,9 @@ public final class PartIntake {
     if (!part.markFormat().rows() && part.rowCount() > Math.min(written, read)) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "table %s has a part with fixed granules of %d rows, and table %s has index_granularity = %d; use INSERT SELECT",
+          "table %s has a part with fixed granules of %d rows, and table %s has"
+              + " index_granularity = %d, so it would misread the part; copy the rows with INSERT"
+              + " SELECT instead",
           from.text(),
           written,
           table.name().text(),

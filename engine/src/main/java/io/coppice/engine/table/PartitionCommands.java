@@ -340,7 +340,8 @@ public final class PartitionCommands {
       if (!table.isOpen()) {
         throw EngineException.of(
             ErrorCode.UNKNOWN_TABLE,
-            "table %s was dropped or detached while the statement ran",
+            "table %s was dropped or detached while the statement ran; if it was detached,"
+                + " attach it and run the statement again",
             table.name().text());
       }
     }
@@ -484,9 +485,10 @@ public final class PartitionCommands {
       } catch (IOException | EngineException e) {
         throw new EngineException(
             ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION,
-            ("the parts of table %s are dropped, but some are still on disk, and"
-                    + " ClickHouse and earlier releases would still read those that %s lists. Do"
-                    + " not open the data directory with them until that file is gone: %s")
+            ("the parts of table %s are dropped, but some are still on disk, and ClickHouse"
+                + " and earlier releases would still read those that %s lists. Do not open the"
+                + " data directory with ClickHouse or an earlier release until that file is gone:"
+                + " %s")
                 .formatted(table.name().text(), list.file(), e.getMessage()),
             e);
       } finally {
@@ -991,8 +993,9 @@ public final class PartitionCommands {
       TableState from, TableState table, PartitionId partition) {
     return EngineException.of(
         ErrorCode.BAD_ARGUMENTS,
-        "table %s has no %s: replacing would only drop what %s has; use DROP PARTITION"
-            + " if you mean that, or set %s = 1",
+        "table %s has no %s: replacing would only drop the rows that %s has in that"
+            + " partition; use DROP PARTITION if you mean that, or set %s = 1 to let REPLACE"
+            + " PARTITION drop them",
         from.name().text(),
         partition.text(),
         table.name().text(),

@@ -284,7 +284,8 @@ public final class TableMoves implements WorkSource {
                 () ->
                     EngineException.of(
                         ErrorCode.NOT_ENOUGH_SPACE,
-                        "can't move part %s of table %s: %s has no room for a part of %d bytes",
+                        "can't move part %s of table %s: %s has no room for a part of %d"
+                            + " bytes; free some space there, or choose another disk or volume",
                         part.name(),
                         name().text(),
                         text(target),
@@ -302,7 +303,8 @@ public final class TableMoves implements WorkSource {
           ErrorCode.ABORTED,
           stopped
               ? "moves of table %s are stopped; SYSTEM START MOVES resumes them"
-              : "table %s was closed while its parts were being moved",
+              : "table %s was closed while its parts were being moved; run the move again"
+                  + " when the table is attached",
           name().text());
     }
   }

@@ -678,7 +678,8 @@ public final class TableMutations {
       if (!table.isOpen()) {
         throw EngineException.of(
             ErrorCode.UNFINISHED,
-            "table %s was dropped or detached before %s had finished",
+            "table %s was dropped or detached before %s had finished; if it was detached,"
+                + " the mutation continues after ATTACH TABLE",
             table.name().text(),
             mutation.file());
       }
@@ -917,8 +918,8 @@ public final class TableMutations {
         ErrorCode.UNFINISHED,
         "part %s failed in %s: %s. It is retried; KILL MUTATION WHERE mutation_id ="
                 .formatted(failure.part(), mutation.file(), failure.reason().getMessage())
-            + " '%s' ends that".formatted(mutation.file())
-            + (others.isEmpty() ? "" : ", unless the cause is one of " + others),
+            + " '%s' ends the retries".formatted(mutation.file())
+            + (others.isEmpty() ? "" : ", unless the cause is one of the part's other mutations, " + others),
         failure.reason());
   }
 

@@ -547,7 +547,10 @@ public final class TableState {
   EngineException unloaded(PartName part) {
     return EngineException.of(
         ErrorCode.NO_REPLICA_HAS_PART,
-        "can't read table %s: this replica could not load part %s; see system.replication_queue. The table setting shared_storage_allow_missing_parts = 1 answers without its rows",
+        "can't read table %s: this replica could not load part %s; see"
+            + " system.replication_queue for the reason, or ask another replica. With the table"
+            + " setting shared_storage_allow_missing_parts = 1, queries run without the rows of"
+            + " that part",
         name().text(),
         part);
   }
@@ -674,7 +677,8 @@ public final class TableState {
               if (!isOpen()) {
                 throw EngineException.of(
                     ErrorCode.UNKNOWN_TABLE,
-                    "table %s was dropped or detached while it was being altered",
+                    "table %s was dropped or detached while it was being altered; if it was"
+                        + " detached, attach it and run the ALTER again",
                     name().text());
               }
               disks.prepare(create);
@@ -717,7 +721,7 @@ public final class TableState {
       if (begun.dataVersion() < historyStart) {
         throw EngineException.of(
             ErrorCode.TABLE_IS_READ_ONLY,
-            "table %s: the replica was restored during the insert; send it again",
+            "table %s: the replica was restored during the insert; send the insert again",
             entry.name().text());
       }
     } finally {

@@ -41,10 +41,10 @@ final class Repeats {
     if (dropped && changed && !allowed) {
       throw EngineException.of(
           ErrorCode.DUPLICATE_DATA_PART,
-          "the tables already have an insert of this transaction. Deduplication would drop"
-              + " that insert, but the transaction's other changes would be applied again. If"
-              + " this is not a retry, use a new insert_deduplication_token or set"
-              + " deduplicate_insert = 'disable'. Set %s = 1 to commit without that insert",
+          "an insert of this transaction repeats one that the tables already have."
+              + " Deduplication would drop that insert, but the transaction's other changes would"
+              + " be applied again. If this is not a retry, use a new insert_deduplication_token"
+              + " or set deduplicate_insert = 'disable'. Set %s = 1 to commit without that insert",
           ChangeKeys.COPPICE_ALLOW_PARTIAL_TRANSACTIONS);
     }
     if (dropped && stored && unnamed && !allowed) {

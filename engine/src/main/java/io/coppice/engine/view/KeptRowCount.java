@@ -27,7 +27,8 @@ public record KeptRowCount(long minRows, long maxRows) {
     if (kept.minRows > kept.maxRows) {
       throw EngineException.of(
           ErrorCode.SETTING_CONSTRAINT_VIOLATION,
-          "table %s: the setting %s is greater than %s; lower the former or raise the latter",
+          "table %s: the setting %s is greater than %s; lower the minimum, or raise the"
+              + " maximum",
           table.table(),
           MIN,
           MAX);

@@ -19,8 +19,8 @@ public record PlannedLookup(CreateTable create) implements StoredObjects, Stored
     if (join ? !SmallEngines.isAnyJoin(create) : create.dictionary().isEmpty()) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "a definition in the backup uses the backup's table %s as a %s, but it is not"
-              + " one; leave the table with that definition out with EXCEPT TABLES",
+          "another table or view in the backup uses the backup's table %s as a %s, but it"
+              + " is not one; use EXCEPT TABLES to leave out the table or view that uses it",
           create.name().text(),
           join ? "Join table" : "dictionary");
     }

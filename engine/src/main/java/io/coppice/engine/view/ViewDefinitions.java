@@ -69,7 +69,8 @@ public final class ViewDefinitions {
         () ->
             new EngineException(
                 ErrorCode.NOT_IMPLEMENTED,
-                "views and upserts need the module engine-query on the class path"));
+                "views and upserts need the module engine-query on the class path; add the"
+                    + " dependency io.coppice:engine-query"));
   }
 
   /** Runs the query of a materialized view over new rows. */
@@ -318,7 +319,8 @@ public final class ViewDefinitions {
         || (table instanceof ViewTable view && view.target().isEmpty())) {
       throw EngineException.of(
           ErrorCode.QUERY_IS_NOT_SUPPORTED_IN_MATERIALIZED_VIEW,
-          "%s %s has engine %s and takes no inserts, so the view would never get a row",
+          "%s %s has engine %s and takes no inserts, so the view would never get a row;"
+              + " name a table that takes inserts, such as a MergeTree table",
           role,
           table.name().text(),
           table.create().engineName());
@@ -351,7 +353,7 @@ public final class ViewDefinitions {
         throw EngineException.of(
             ErrorCode.THERE_IS_NO_COLUMN,
             "the view's query returns column %s, but its target takes only %s; name the"
-                + " column with AS",
+                + " column with AS like one of those, or add it to the target table",
             column.name(),
             taking.stream().map(ColumnDefinition::name).collect(Collectors.joining(", ")));
       }
