@@ -97,8 +97,8 @@ final class DirectoryOutput extends BackupOutput {
       throw EngineException.of(
           ErrorCode.BACKUP_ALREADY_EXISTS,
           "another backup is being written to %s. Wait for it. If its process has died,"
-              + " repeat its statement on the server that began it, or on another server with"
-              + " coppice_take_over = 1",
+              + " repeat its BACKUP statement on the server that began it. On another server, add"
+              + " coppice_take_over = 1, which also ends that backup if it is still running",
           describe());
     }
     requireMark(); // files with neither a lock nor this mark would be taken for somebody else's

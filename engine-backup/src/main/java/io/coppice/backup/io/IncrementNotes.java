@@ -176,7 +176,8 @@ public final class IncrementNotes implements Closeable {
         throw EngineException.of(
             ErrorCode.BACKUP_NOT_FOUND,
             "the directory of the incremental backup %s is not mounted, or is gone; mount"
-                + " it, or if it is gone for good, delete %s",
+                + " it. Only if that backup is gone for good, delete %s, the file that keeps a"
+                + " prune from removing its base backup",
             candidates.iterator().next(),
             store.describe(note));
       }
@@ -202,7 +203,8 @@ public final class IncrementNotes implements Closeable {
     if (!locations.mayFollow(base, noted)) {
       throw EngineException.of(
           ErrorCode.DATABASE_ACCESS_DENIED,
-          "%s names %s, whose S3 endpoint is not configured; add the endpoint to the configuration",
+          "%s, a base backup's record of an incremental backup, names %s, whose S3 endpoint"
+              + " is not configured; add the endpoint to the configuration",
           store.describe(note),
           noted);
     }

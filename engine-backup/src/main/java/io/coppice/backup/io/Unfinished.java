@@ -57,8 +57,9 @@ public record Unfinished(
       if (!lines.matches()) {
         throw EngineException.of(
             ErrorCode.BACKUP_VERSION_NOT_SUPPORTED,
-            "%s is damaged, or a newer release wrote it: expected '%s'; delete the"
-                + " unfinished backup, and back up again",
+            "%s is damaged, or a newer release wrote it: expected '%s'. The file describes"
+                + " an unfinished backup; resume that backup with the release that began it, or"
+                + " delete the unfinished backup and back up again",
             store.describe(NAME),
             HEADER);
       }

@@ -182,7 +182,8 @@ public final class BackupChain implements Closeable {
       // The cause would quote the text, which may hold keys.
       throw EngineException.of(
           ErrorCode.WRONG_BASE_BACKUP,
-          "%s names its base in a form that is not supported (%s); give the setting base_backup",
+          "%s names its base backup in a form that is not supported (%s); give the base's"
+              + " location with the setting base_backup",
           increment,
           e.code());
     }
@@ -220,8 +221,9 @@ public final class BackupChain implements Closeable {
               Optional.of(
                   EngineException.of(
                       ErrorCode.WRONG_BASE_BACKUP,
-                      "the base backup %s has UUID %s, expected %s; it is another backup than the"
-                          + " increment was built on, so give the right one with the setting base_backup",
+                      "the base backup %s has UUID %s, expected %s; the incremental backup"
+                          + " was built on a different backup, so give that one with the setting"
+                          + " base_backup",
                       candidate,
                       found.get().manifest().uuid(),
                       uuid));
@@ -250,7 +252,8 @@ public final class BackupChain implements Closeable {
     }
     throw EngineException.of(
         ErrorCode.BACKUP_NOT_FOUND,
-        "the base backup of %s is not at %s; give the setting base_backup, or put it beside the increment",
+        "the base backup of %s is not at %s; give the base's location with the setting"
+            + " base_backup, or put the base beside the incremental backup",
         increment,
         String.join(" or ", tried));
   }
@@ -472,8 +475,8 @@ public final class BackupChain implements Closeable {
       if (file.isPresent() ? !file.get().content().equals(expected) : filesIn(path).isEmpty()) {
         throw EngineException.of(
             ErrorCode.BACKUP_DAMAGED,
-            "the manifest of %s lists no file %s of %s, which its part needs; the backup is"
-                + " damaged, so restore another",
+            "the manifest of %s lists no file %s of %s, although the part's checksums.txt"
+                + " does; the backup is damaged, so restore another",
             describe(),
             path,
             expected);

@@ -75,7 +75,7 @@ public final class ManifestReader {
       return new ManifestReader(name, wanted, files, allowance).read(in);
     } catch (XMLStreamException | IllegalArgumentException | DateTimeParseException e) {
       throw new EngineException(
-          ErrorCode.BACKUP_DAMAGED, name + " is not a valid backup manifest: " + e.getMessage(), e);
+          ErrorCode.BACKUP_DAMAGED, name + " is not a valid backup manifest: " + e.getMessage() + "; copy the backup again, or restore another backup", e);
     }
   }
 
@@ -154,8 +154,9 @@ public final class ManifestReader {
     if (isTrue("encrypted_by_disk") || fields.containsKey("object_key")) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "%s: %s is encrypted or is a snapshot of an object store, which is not"
-              + " supported; make a plain backup instead",
+          "%s: %s is encrypted or is a snapshot of an object store, which is not supported;"
+              + " back up again from an unencrypted disk, and copy the data instead of taking a"
+              + " snapshot",
           name,
           path);
     }

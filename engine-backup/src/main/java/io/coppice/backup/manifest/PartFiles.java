@@ -84,7 +84,8 @@ public final class PartFiles {
     }
     throw EngineException.of(
         ErrorCode.BACKUP_DAMAGED,
-        "%s is damaged: expected %s, found %s; run CHECK TABLE, or back up another replica",
+        "%s is damaged: expected %s, found %s; this file of the table cannot be backed up."
+            + " Find the damaged parts with CHECK TABLE, or back up another replica",
         disk.describe(file),
         expected,
         found);

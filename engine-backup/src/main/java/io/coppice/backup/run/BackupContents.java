@@ -195,7 +195,8 @@ final class BackupContents implements Selection.Listing {
     }
     throw EngineException.of(
         ErrorCode.CANNOT_RESTORE_DATABASE,
-        "the engine of database %s is not supported; create the database first",
+        "the engine of database %s is not supported; create the database yourself with"
+            + " CREATE DATABASE, and run the RESTORE again",
         database);
   }
 

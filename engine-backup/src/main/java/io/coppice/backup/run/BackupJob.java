@@ -127,9 +127,9 @@ record BackupJob(Operation operation, BackupSource source, Supplier<BackupOutput
           if (!operation.settings().allowIncomplete()) {
             throw EngineException.of(
                 ErrorCode.CANNOT_BACKUP_TABLE,
-                "%s; create both tables on all replicas and upgrade them to this release, or"
-                    + " choose one replica with replica_num. With %s = 1 the backup goes on, but may"
-                    + " be inconsistent",
+                "%s; create both tables on all replicas and upgrade those servers to this"
+                    + " release, or choose one replica with replica_num. With %s = 1 the backup"
+                    + " goes on, but may be inconsistent",
                 risk,
                 BackupSettings.ALLOW_INCOMPLETE);
           }

@@ -64,8 +64,8 @@ final class EndedRun {
       throw EngineException.of(
           ErrorCode.CANNOT_RESTORE_TABLE,
           "an earlier RESTORE of this backup seems to have added all rows, so this RESTORE"
-              + " would double the rows of %s. To add all rows again, run SYSTEM ABANDON RESTORE"
-              + " %s on each host first",
+              + " would double the rows of %s. Check whether the tables already have the rows."
+              + " Only to add all rows again, run SYSTEM ABANDON RESTORE %s on each host first",
           without.get(),
           with.get());
     }

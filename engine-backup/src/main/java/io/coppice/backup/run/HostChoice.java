@@ -42,8 +42,9 @@ final class HostChoice {
         && !operation.settings().oneShard()) {
       throw EngineException.of(
           ErrorCode.WRONG_BACKUP_SETTINGS,
-          "shard %d has no replica of that replica_num, so the backup would lack it; name"
-              + " one shard with shard_num, choose a replica_num that every shard has, or leave replica_num out",
+          "shard %d has no replica of that replica_num, so the backup would lack that shard;"
+              + " name one shard with shard_num, choose a replica_num that every shard has, or"
+              + " leave replica_num out",
           missing.get());
     }
   }

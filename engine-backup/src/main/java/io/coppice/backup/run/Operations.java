@@ -163,8 +163,8 @@ public final class Operations {
         .allMatch(operation.locations()::hasConfiguredKeys)) {
       throw new EngineException(
           ErrorCode.BAD_ARGUMENTS,
-          "ON CLUSTER does not send S3 keys through ZooKeeper; put them into each host's"
-              + " configuration");
+          "ON CLUSTER does not send S3 keys through ZooKeeper; put the keys into each host's"
+              + " configuration, and leave them out of the statement");
     }
     return new Backup(
             statement.restore(),

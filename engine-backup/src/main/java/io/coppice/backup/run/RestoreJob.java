@@ -192,7 +192,8 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
             ErrorCode.CANNOT_RESTORE_TABLE,
             "this replica of table %s is lagging, so it could keep the deduplication ids of"
                 + " deleted rows and drop inserts that are sent again. Nothing was restored. Wait"
-                + " for its mutations or run SYSTEM SYNC REPLICA. Set %s = 1 only to accept that risk: %s",
+                + " for its mutations or run SYSTEM SYNC REPLICA, and then repeat the RESTORE. Set"
+                + " %s = 1 only to accept that risk. The wait for the replica ended with: %s",
             name.text(),
             BackupSettings.ALLOW_LAGGING,
             e.getMessage());

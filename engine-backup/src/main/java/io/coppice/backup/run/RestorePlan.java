@@ -348,8 +348,8 @@ final class RestorePlan {
             .isPresent()) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "%s = 1 cannot replace this dictionary's source; leave the dictionary out with"
-              + " EXCEPT TABLES",
+          "the setting %s = 1 cannot replace this dictionary's source, which is a file or"
+              + " another server; leave the dictionary out with EXCEPT TABLES",
           ServerKeys.RESTORE_REPLACE_EXTERNAL_DICTIONARY_SOURCE_TO_NULL);
     }
     CreateTable create = stored.withUuid(uuid);

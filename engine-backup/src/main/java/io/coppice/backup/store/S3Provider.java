@@ -73,7 +73,8 @@ public interface S3Provider {
   private EngineException noDisks(S3Endpoint endpoint) {
     return EngineException.of(
         ErrorCode.NOT_IMPLEMENTED,
-        "can't use %s as a disk: %s only stores backups",
+        "can't use %s as a disk: %s only stores backups; use the S3 provider of"
+            + " io.coppice:engine-s3 for disks",
         endpoint,
         getClass().getName());
   }

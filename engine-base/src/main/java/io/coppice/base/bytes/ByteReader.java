@@ -139,7 +139,8 @@ public final class ByteReader {
       Check.argument(most >= 0, "limit %d", most);
       throw EngineException.of(
           ErrorCode.TOO_LARGE_ARRAY_SIZE,
-          "%s claims %s %s at offset %s, but at most %s are possible; the data is damaged",
+          "%s claims %s %s at offset %s, but at most %s are possible; the data is damaged,"
+              + " so get it again from its source or a backup",
           name,
           Long.toUnsignedString(value),
           what,
@@ -166,7 +167,8 @@ public final class ByteReader {
     if (size < 0 || size > maxBytes) {
       throw EngineException.of(
           ErrorCode.TOO_LARGE_STRING_SIZE,
-          "%s claims a string of %s bytes at offset %s, but at most %s are possible; the data is damaged",
+          "%s claims a string of %s bytes at offset %s, but at most %s are possible; the"
+              + " data is damaged, so get it again from its source or a backup",
           name,
           Long.toUnsignedString(size),
           offset,

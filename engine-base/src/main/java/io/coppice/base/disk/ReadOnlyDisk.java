@@ -45,7 +45,8 @@ public final class ReadOnlyDisk implements Disk {
   private EngineException refused(String what, String path) {
     return EngineException.of(
         ErrorCode.READONLY,
-        "can't %s %s: it was opened read-only; open it for writing",
+        "can't %s %s: it was opened read-only; make the change through an engine that has"
+            + " the data directory open for writing",
         what,
         disk.describe(path));
   }
