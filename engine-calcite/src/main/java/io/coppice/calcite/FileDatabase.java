@@ -41,8 +41,8 @@ record FileDatabase(ScanCatalog catalog, ScanCatalog unleased, String name, Opti
     if (writable.isEmpty()) {
       throw EngineException.of(
           ErrorCode.READONLY,
-          "can't insert into %s: the schema is read-only; create the schema from an"
-              + " Engine, or from a directory with the operand writable",
+          "can't insert into %s: the schema is read-only; create the schema from an Engine,"
+              + " or from a directory with the operand writable set to true",
           table);
     }
     synchronized (TURNS.computeIfAbsent(writable.get().toRealPath(), path -> new Object())) {

@@ -70,7 +70,8 @@ record FineParameters(DataContext values, List<AvaticaParameter> parameters)
     }
     throw EngineException.of(
         ErrorCode.BAD_ARGUMENTS,
-        "a parameter of the type TIMESTAMP is a %s; give a Timestamp, a LocalDateTime, a Date or a text",
+        "a parameter of the type TIMESTAMP was set to a %s, which is not supported; give a"
+            + " Timestamp, a LocalDateTime, a Date or a text",
         value.getClass().getName());
   }
 

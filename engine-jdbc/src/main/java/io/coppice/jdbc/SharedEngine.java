@@ -73,7 +73,8 @@ final class SharedEngine {
             .isPresent()) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "%s is already open with other options than %s; close its connections first",
+          "%s is already open with other options than this URL's, %s; use the same options"
+              + " in each URL, or close its connections first",
           key,
           url.engine());
     }

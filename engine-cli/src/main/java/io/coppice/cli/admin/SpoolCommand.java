@@ -211,7 +211,8 @@ public final class SpoolCommand {
       if (one && !real.getParent().endsWith(SpoolDirectory.BROKEN)) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
-            "%s is not in a directory broken/; this command takes only undeliverable files",
+            "%s is not in a directory broken/, where a spool keeps its undeliverable files;"
+                + " name such a file, or a spool's directory",
             path);
       }
       for (SpoolPaths.Found found : SpoolPaths.find(one ? real.getParent().getParent() : real)) {

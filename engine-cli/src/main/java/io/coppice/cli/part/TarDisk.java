@@ -111,11 +111,11 @@ final class TarDisk implements Disk, Closeable {
       return new TarDisk(label, channel, "", files, directories);
     } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
       throw new EngineException(
-          ErrorCode.INCORRECT_DATA, label + ": not a tar archive: " + e.getMessage(), e);
+          ErrorCode.INCORRECT_DATA, label + ": not a tar archive: " + e.getMessage() + "; check the path, or copy or create the archive again", e);
     } catch (IOException e) {
       throw new EngineException(
           ErrorCode.CANNOT_READ_ALL_DATA,
-          label + ": not a tar archive, or truncated or damaged: " + ErrorText.of(e),
+          label + ": not a tar archive, or truncated or damaged: " + ErrorText.of(e) + "; check the path, or copy or create the archive again",
           e);
     } finally {
       if (!done) {
@@ -142,8 +142,8 @@ final class TarDisk implements Disk, Closeable {
     if (!zeros) {
       throw EngineException.of(
           ErrorCode.CANNOT_READ_ALL_DATA,
-          "%s: the archive is truncated or not a tar archive: %d bytes, expected the two"
-              + " blocks of zeros that end an archive at %d; copy or create the archive again",
+          "%s: the archive is truncated or not a tar archive: it has %d bytes, and lacks the"
+              + " end-of-archive marker at offset %d; copy or create the archive again",
           label,
           channel.size(),
           end);
