@@ -221,7 +221,8 @@ public final class Vectors {
     if (sizeBytes > MOST_BYTES) {
       throw EngineException.of(
           ErrorCode.TOO_LARGE_STRING_SIZE,
-          "%s: strings of %d bytes in one batch, at most %d fit; read fewer rows at once",
+          "%s: the strings of one batch take %d bytes, but at most %d fit; read fewer rows"
+              + " at once, as with a lower max_block_size",
           place,
           sizeBytes,
           MOST_BYTES);

@@ -218,7 +218,9 @@ public record CodecChain(List<Codec> codecs) {
         () ->
             EngineException.of(
                 ErrorCode.ILLEGAL_CODEC_PARAMETER,
-                "codec %s without a column needs the width of the values as a parameter",
+                "codec %s needs the width of the values, but there is no column to take it"
+                    + " from; set the codec on a column, or give the width in bytes as a parameter"
+                    + " if the codec takes one",
                 call.name()));
   }
 

@@ -220,7 +220,9 @@ public final class BinaryTypes {
     if (depth > MAX_DEPTH || text.length() > MAX_TEXT_CHARS) {
       throw EngineException.of(
           ErrorCode.TOO_DEEP_RECURSION,
-          "a binary-encoded type is nested deeper than %s levels or is too long",
+          "the type of a value in binary data is nested deeper than %s levels or is too"
+              + " long; use a simpler type, or check that the data is intact and in the stated"
+              + " format",
           MAX_DEPTH);
     }
     if (SINGLE[code] != null) {

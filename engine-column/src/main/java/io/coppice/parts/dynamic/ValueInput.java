@@ -85,7 +85,9 @@ public abstract class ValueInput {
     if (count < 0 || count > 1 << 30) {
       throw EngineException.of(
           ErrorCode.TOO_LARGE_ARRAY_SIZE,
-          "a binary value claims %s elements or bytes, but the limit is 2^30; the data is damaged or in another format",
+          "a binary value claims %s elements or bytes, but the limit is 2^30; the data is"
+              + " damaged or in another format, so check the format's name, or get the data again"
+              + " from its source",
           Long.toUnsignedString(count));
     }
     return (int) count;
@@ -196,7 +198,9 @@ public abstract class ValueInput {
       if (flag > 1) {
         throw EngineException.of(
             ErrorCode.INCORRECT_DATA,
-            "%s: found the byte %s at offset %s, expected 0 or 1; the data is damaged or in another format",
+            "%s: found the byte %s at offset %s, expected 0 or 1; the data is damaged or in"
+                + " another format, so check the format's name, or get the data again from its"
+                + " source",
             reader.name(),
             flag,
             reader.offset() - 1);

@@ -121,7 +121,8 @@ public abstract class SingleValue {
   private static EngineException unsupported(DataType type) {
     return EngineException.of(
         ErrorCode.NOT_IMPLEMENTED,
-        "a key or a minmax index cannot store values of type %s; use another column there",
+        "a key or a minmax index cannot store values of type %s; use a column or an"
+            + " expression of another type in that key or index",
         type.text());
   }
 

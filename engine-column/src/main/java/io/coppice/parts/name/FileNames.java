@@ -65,7 +65,9 @@ public final class FileNames {
             () ->
                 EngineException.of(
                     ErrorCode.INCORRECT_FILE_NAME,
-                    "'%s' is not a valid file or znode name of a database, table or other object: such a name has only letters, digits, _ and escapes such as %%2E",
+                    "'%s' is not a valid file or znode name of a database, table or other"
+                        + " object: such a name has only letters, digits, _ and escapes such as"
+                        + " %%2E; check whether another program has created it",
                     escaped));
   }
 

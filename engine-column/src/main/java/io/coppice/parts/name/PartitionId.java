@@ -130,7 +130,8 @@ public final class PartitionId {
       case AGGREGATE, OPAQUE, VARIANT, DYNAMIC, JSON ->
           throw EngineException.of(
               ErrorCode.NOT_IMPLEMENTED,
-              "a partition key of type %s is not supported; convert it in PARTITION BY",
+              "a partition key of type %s is not supported; convert the value in PARTITION"
+                  + " BY to a type such as an integer or a Date",
               type.text());
     };
   }

@@ -82,7 +82,8 @@ public final class InputNames {
       if (other != null) {
         throw EngineException.of(
             ErrorCode.DUPLICATE_COLUMN,
-            "the input's columns '%s' and '%s' both mean column %s; spell one of them exactly",
+            "the input's columns '%s' and '%s' both mean column %s; give one of them exactly"
+                + " that name, and rename or leave out the other",
             other,
             name,
             candidates.get(0));

@@ -334,7 +334,8 @@ public record TableSettings(
         && settings.indexGranularityBytes < settings.minIndexGranularityBytes) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "index_granularity_bytes = %s is below min_index_granularity_bytes = %s; raise it, or set it to 0",
+          "index_granularity_bytes = %s is below min_index_granularity_bytes = %s; raise"
+              + " index_granularity_bytes, or set it to 0",
           settings.indexGranularityBytes,
           settings.minIndexGranularityBytes);
     }

@@ -312,7 +312,8 @@ public final class TimeParser {
     } catch (ArithmeticException e) {
       return wrong(
           ErrorCode.DECIMAL_OVERFLOW,
-          "a time that fits 64 bits of its unit (a DateTime64 of a smaller scale holds more years)",
+          "a time within the range of its DateTime64 (one with fewer digits after the second"
+              + " holds more years)",
           bytes,
           from,
           to);

@@ -145,7 +145,9 @@ final class DictionaryBuilder {
     if (!SOURCES.contains(word(node.getChild(1)))) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "the source %s of a dictionary is not supported; there are CLICKHOUSE, FILE and NULL. Copy the rows of another system into a table",
+          "the source %s of a dictionary is not supported; the supported sources are"
+              + " CLICKHOUSE, FILE and NULL. Copy the other system's rows into a table, and read"
+              + " that table with the source CLICKHOUSE",
           word(node.getChild(1)));
     }
     return named(node);

@@ -110,7 +110,8 @@ final class Placeholder extends CommonToken {
   EngineException misplaced() {
     return EngineException.of(
         ErrorCode.SYNTAX_ERROR,
-        "syntax error at %s: the parameter %s can stand only for an expression",
+        "syntax error at %s: the parameter %s can stand only for an expression; write the"
+            + " value itself at this place",
         SyntaxErrors.position(this),
         getText());
   }
