@@ -223,7 +223,11 @@ public record DatabaseNodes(String root) {
         } else {
           throw EngineException.of(
               ErrorCode.REPLICA_ALREADY_EXISTS,
-              "replica %s of the database at %s already exists, on %s. Join under another name, and give the macro {replica} another value too. The new replica also gets the shared tables. If the old replica is gone for good, then run: SYSTEM DROP DATABASE REPLICA '%s' FROM ZKPATH '%s' WITH TABLES",
+              "replica %s of the database at %s already exists, on %s. Join under another"
+                  + " name: create the database with another replica name, and give the macro"
+                  + " {replica} another value too. The new replica also gets the shared tables."
+                  + " After that, if the old replica is gone for good, run: SYSTEM DROP DATABASE"
+                  + " REPLICA '%s' FROM ZKPATH '%s' WITH TABLES",
               name,
               root,
               host(there),

@@ -40,8 +40,9 @@ record DatabasePosition(long from, long to, boolean recovering) {
     if (!text.matches()) {
       throw EngineException.of(
           ErrorCode.CORRUPTED_DATA,
-          "%s is damaged, or a newer release wrote it: expected a position in format"
-              + " version 1. Delete the file; the replica then compares its tables with ZooKeeper",
+          "%s is damaged, or a newer release wrote it: expected this replica's position in"
+              + " the database's log, in format version 1. Use that release, or delete the file;"
+              + " the replica then compares its tables with ZooKeeper",
           directory.describe(FILE));
     }
     return Optional.of(

@@ -216,7 +216,8 @@ public final class DatabaseReplica {
             .allMatch(shard -> shard.stream().anyMatch(DatabaseNodes.Member::draining))) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "database %s has no other shard that takes rows; add a shard with a weight above 0 first",
+          "database %s has no other shard that takes rows, so this shard must go on taking"
+              + " inserts. Add a shard first, or run SYSTEM START SHARD INSERTS for another one",
           parts.database());
     }
     List<List<Op>> changes =
@@ -382,7 +383,8 @@ public final class DatabaseReplica {
     if (!reached) {
       throw EngineException.of(
           ErrorCode.TIMEOUT_EXCEEDED,
-          "this replica of database %s has reached only log entry %d of %d after waiting %d s%s",
+          "this replica of database %s has reached only log entry %d of %d after waiting %d"
+              + " s%s; to wait longer, run SYSTEM SYNC DATABASE REPLICA",
           parts.database(),
           worker.reached(),
           entry,
@@ -482,9 +484,10 @@ public final class DatabaseReplica {
               throw EngineException.of(
                   ErrorCode.UNFINISHED,
                   read.get(0).isEmpty()
-                      ? "the log entry %s was deleted before its outcome was read; check whether the"
-                          + " statement has taken effect"
-                      : "the log entry %s was given up, because this replica could not run it; try again",
+                      ? "the statement's entry %s in the database's log was deleted before its"
+                          + " outcome was read; check whether the statement has taken effect"
+                      : "the statement's entry %s in the database's log was given up, because"
+                          + " this replica could not run it; send the statement again",
                   path);
             }
             return children.contains(DatabaseLog.COMMITTED)

@@ -53,7 +53,9 @@ public record DatabaseSettings(
       if (name.equals("collection_name")) {
         throw new EngineException(
             ErrorCode.NOT_IMPLEMENTED,
-            "the setting collection_name is not supported; the replicas log in as remote_servers says for their hosts");
+            "the setting collection_name is not supported; leave it out. The replicas log in"
+                + " to each other with the user and password that remote_servers gives for their"
+                + " hosts");
       }
       if (name.matches("default_replica_(path|shard_name|name)")) {
         throw EngineException.of(

@@ -419,9 +419,10 @@ final class DatabaseWorker {
     reached = 0;
     return EngineException.of(
         ErrorCode.DATABASE_REPLICATION_FAILED,
-        "ZooKeeper has gone back in time, as after a restore: this replica had run log"
-            + " entry %d, but ZooKeeper says %d. Run SYSTEM RESTORE DATABASE REPLICA %s, which"
-            + " adopts the older definitions and sets newer tables aside",
+        "ZooKeeper has gone back in time, as after a restore: this replica had run log entry"
+            + " %d, but ZooKeeper says %d. Run SYSTEM RESTORE DATABASE REPLICA %s, which adopts"
+            + " the older definitions and sets newer tables aside, in a database such as"
+            + " …_broken_tables",
         entry,
         pointer,
         Identifiers.backQuoteIfNeeded(parts.database()));
@@ -547,11 +548,13 @@ final class DatabaseWorker {
             table ->
                 EngineException.of(
                     ErrorCode.DATABASE_REPLICATION_FAILED,
-                    "table %s cannot follow a statement of the database's log, so later statements"
-                        + " wait; the table keeps its rows. SYSTEM RESTORE DATABASE REPLICA %s on this"
-                        + " server moves the table to %s_broken_tables and goes on with an empty one."
-                        + " Correct the rows and the definition in the moved table, then bring the rows"
-                        + " back with ATTACH PARTITION ALL FROM, or with INSERT SELECT if the key is unique. %s",
+                    "table %s cannot follow a statement of the database's log, so later"
+                        + " statements wait; the table keeps its rows. To go on, run SYSTEM"
+                        + " RESTORE DATABASE REPLICA %s on this server. That moves the table to"
+                        + " %s_broken_tables, and an empty table takes its name. Correct the rows"
+                        + " and the definition in the moved table, then bring the rows back with"
+                        + " ATTACH PARTITION ALL FROM, or with INSERT SELECT if the key is unique."
+                        + " %s",
                     table.text(),
                     Identifiers.backQuoteIfNeeded(parts.database()),
                     parts.database(),

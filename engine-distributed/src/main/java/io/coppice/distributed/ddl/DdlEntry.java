@@ -75,8 +75,9 @@ public record DdlEntry(
     if (version < 1 || version > NEWEST) {
       throw EngineException.of(
           ErrorCode.UNKNOWN_FORMAT_VERSION,
-          "DDL entry format version %d, expected 1 to %d; upgrade this server, or lower"
-              + " distributed_ddl_entry_format_version on the sender",
+          "a queued DDL statement has entry format version %d, expected 1 to %d; upgrade"
+              + " this server, or lower distributed_ddl_entry_format_version on the server that"
+              + " sent the statement",
           version,
           NEWEST);
     }

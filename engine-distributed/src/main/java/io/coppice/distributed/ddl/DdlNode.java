@@ -92,7 +92,8 @@ public final class DdlNode {
     } catch (IllegalArgumentException e) {
       throw new EngineException(
           ErrorCode.INCORRECT_DATA,
-          disk.describe(SERVER_ID) + " is damaged: it holds no UUID; delete it to get a new one",
+          disk.describe(SERVER_ID) + " is damaged: it holds no UUID; delete the file and restart, which gives this"
+              + " server a new UUID",
           e);
     }
   }
@@ -286,8 +287,8 @@ public final class DdlNode {
     }
     throw new EngineException(
         ErrorCode.UNFINISHED,
-        "the statement was queued, but its entry has been removed; check on each host"
-            + " whether it has taken effect");
+        "the statement was queued, but its entry has been removed from the DDL queue; check"
+            + " on each host whether the statement has taken effect");
   }
 
   /**

@@ -411,8 +411,9 @@ public final class DdlStatements {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
             "ON CLUSTER would run %s after the commands that follow it in this ALTER; send"
-                + " it first, in a statement of its own. With %s = 1 it runs last, and can miss"
-                + " or delete rows that those commands have changed",
+                + " it first, in a statement of its own. With %s = 1 the ALTER is accepted, but"
+                + " that command runs last, and can miss or delete rows that the other commands"
+                + " have changed",
             own.text(),
             ChangeKeys.COPPICE_ALLOW_ROW_LOSS);
       }

@@ -335,7 +335,7 @@ final class DdlSteps {
               ErrorCode.UNFINISHED,
               "the host stopped while it ran the statement, which may or may not have taken"
                   + " effect; it is not run again. Check this host, and repeat the statement there"
-                  + " if it is missing"));
+                  + " only if it has not taken effect"));
     }
     receipts.write(receipt + ".begun");
     Optional<EngineException> failure =

@@ -38,9 +38,10 @@ final class OfflineInserts {
           || !lines.stream().skip(1).allMatch(line -> line.matches("[\\w%]+ [\\w%]+"))) {
         throw EngineException.of(
             ErrorCode.UNKNOWN_FORMAT_VERSION,
-            "%s is damaged, or a newer release wrote it. Use that release, or delete the"
-                + " file; ON CLUSTER statements that this server has missed then run unchecked,"
-                + " and can delete newer rows",
+            "%s is damaged, or a newer release wrote it. It lists the non-replicated tables"
+                + " that took inserts while this server could not follow the DDL queue. Use that"
+                + " release, or delete the file. Without the file, ON CLUSTER statements that this"
+                + " server has missed run unchecked, and can delete the rows of those inserts",
             disk.describe(FILE));
       }
       tables =

@@ -147,8 +147,9 @@ final class DirectSends {
                   () ->
                       new EngineException(
                           ErrorCode.LOGICAL_ERROR,
-                          "sending rows to a shard was interrupted by an internal error, and the shard"
-                              + " may have stored some of them; see the server's log"));
+                          "sending rows to a shard was interrupted by an internal error, and"
+                              + " the shard may have stored some of them; see the server's log,"
+                              + " and check the shard before you repeat the insert"));
       EngineException error =
           sends.size() == 1
               ? first
@@ -169,7 +170,9 @@ final class DirectSends {
           services.events().accept(SpoolServices.Event.FOREGROUND_TIMEOUT, 1);
           throw EngineException.of(
               ErrorCode.TIMEOUT_EXCEEDED,
-              "the insert has taken more than distributed_background_insert_timeout, %d s; %s",
+              "the insert has taken more than distributed_background_insert_timeout, %d s;"
+                  + " %s. The shards that have not acknowledged may still store their rows, so"
+                  + " check before you repeat the insert",
               timeout.orElseThrow().toSeconds(),
               progress());
         }

@@ -208,8 +208,8 @@ public final class DistributedInsert implements AutoCloseable {
     }
     throw EngineException.of(
         ErrorCode.STORAGE_REQUIRES_PARAMETER,
-        "cluster %s has %d shards and the table has no sharding key; give it one, or set"
-            + " insert_shard_id or insert_distributed_one_random_shard",
+        "cluster %s has %d shards and the table has no sharding key; give the table a"
+            + " sharding key, or set insert_shard_id or insert_distributed_one_random_shard",
         cluster.name(),
         cluster.shards().size());
   }

@@ -150,9 +150,9 @@ final class SeededShards {
   static EngineException unrepeatable(Expression key) {
     return EngineException.of(
         ErrorCode.BAD_ARGUMENTS,
-        "the sharding key %s depends on the clock or on chance, so a retry could not"
-            + " reach the same shards; compute the key's values in the client, or set"
-            + " insert_deduplicate = 0, with which a retry doubles rows",
+        "the sharding key %s depends on the clock or on chance, so a retry could not reach"
+            + " the same shards; compute the key's values in the client. With insert_deduplicate ="
+            + " 0 the insert is accepted, but a retry then doubles rows",
         key.text());
   }
 

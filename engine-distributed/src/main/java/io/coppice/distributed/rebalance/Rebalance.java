@@ -164,7 +164,9 @@ public final class Rebalance {
       if (rowCounts().get(shard - 1) > 0) {
         throw EngineException.of(
             ErrorCode.UNFINISHED,
-            "shard %d keeps getting rows, and has %d now; give it the weight 0, flush the spools, stop inserts that go straight to it, and run this again",
+            "shard %d keeps getting rows, and has %d now, so it cannot be emptied; give it"
+                + " the weight 0, run SYSTEM FLUSH DISTRIBUTED on each server, stop inserts that"
+                + " go straight to the shard, and repeat the rebalance",
             shard,
             rowCounts().get(shard - 1));
       }

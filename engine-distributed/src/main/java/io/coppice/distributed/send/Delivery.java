@@ -227,7 +227,8 @@ public final class Delivery {
       throw new EngineException(
           ErrorCode.ABORTED,
           "sending rows to the shard was aborted, because the insert has ended or the"
-              + " Distributed table is being closed; the shard may have stored some of them");
+              + " Distributed table is being closed; the shard may have stored some of them, so"
+              + " check before you repeat the insert");
     }
   }
 

@@ -254,8 +254,9 @@ final class Sender {
     if (closed) {
       throw EngineException.of(
           ErrorCode.ABORTED,
-          "the rows queued in %s cannot be sent, because the Distributed table was"
-              + " dropped, detached or closed meanwhile",
+          "the rows queued in %s cannot be sent, because the Distributed table was dropped,"
+              + " detached or closed meanwhile; unless it was dropped, the rows stay queued until"
+              + " it is open again",
           path());
     }
   }
@@ -283,8 +284,9 @@ final class Sender {
       if (broken > 0) {
         throw EngineException.of(
             ErrorCode.DISTRIBUTED_BROKEN_BATCH_FILES,
-            "%d file(s) could not be delivered and were moved to broken/; the last because"
-                + " of: %s. Use coppice spool list to inspect them",
+            "%d file(s) of the Distributed table's spool could not be delivered and were"
+                + " moved to broken/; the last because of: %s. Use coppice spool list to inspect"
+                + " them, remove the cause, and queue them again with coppice spool retry",
             broken,
             status().lastError().orElseThrow().getMessage());
       }

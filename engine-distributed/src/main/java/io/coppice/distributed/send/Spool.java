@@ -338,7 +338,8 @@ public final class Spool {
     if (refusing) {
       throw new EngineException(
           ErrorCode.UNKNOWN_TABLE,
-          "the Distributed table was dropped, detached or closed meanwhile");
+          "the Distributed table was dropped, detached or closed meanwhile; run the"
+              + " statement again when the table is available");
     }
   }
 
@@ -416,8 +417,9 @@ public final class Spool {
             .orElseThrow();
     return EngineException.of(
         ErrorCode.DISTRIBUTED_TOO_MANY_PENDING_BYTES,
-        "the spool of the Distributed table is full: %s bytes in %s files wait to be"
-            + " sent; %s. The longest queue is %s%s",
+        "the spool of the Distributed table is full: %s bytes in %s files wait to be sent;"
+            + " %s. The longest queue is %s%s. See system.distribution_queue, and insert again"
+            + " when the shards have taken the waiting rows",
         pending.sizeBytes(),
         pending.files(),
         limit,
@@ -501,7 +503,8 @@ public final class Spool {
       if (!stopped) {
         throw new EngineException(
             ErrorCode.BAD_ARGUMENTS,
-            "the table's sends are not stopped; run SYSTEM STOP DISTRIBUTED SENDS before you"
+            "the Distributed table's sends are not stopped, so files that nobody has read"
+                + " could break and be dropped too; run SYSTEM STOP DISTRIBUTED SENDS before you"
                 + " read and drop broken rows");
       }
     }

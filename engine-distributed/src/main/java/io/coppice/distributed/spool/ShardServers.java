@@ -65,9 +65,10 @@ public record ShardServers(Destination destination, Set<String> own, Set<String>
     if (!lines.matches() || !new Destination(lines.group(1)).isNumbered()) {
       throw EngineException.of(
           ErrorCode.UNKNOWN_FORMAT_VERSION,
-          "%s is damaged, or a newer release wrote it. Use that release, or delete the"
-              + " file; queued rows then go to the shard whose number their directory names,"
-              + " even if its servers have changed",
+          "%s is damaged, or a newer release wrote it. It records which servers the rows in"
+              + " a spool directory are for. Use that release, or delete the file; queued rows"
+              + " then go to the shard whose number their directory names, even if its servers"
+              + " have changed",
           table.describe(file));
     }
     return Optional.of(
