@@ -620,7 +620,8 @@ public final class ComparisonFunctions {
     if (call.type(0).hasDynamicStructure()) {
       throw EngineException.of(
           ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
-          "function %s does not take %s; convert it to one type, as in j.a::String",
+          "function %s does not take %s, whose values may have different types; cast the"
+              + " value to one type, as in json.path::String",
           call.name(),
           call.type(0).text());
     }

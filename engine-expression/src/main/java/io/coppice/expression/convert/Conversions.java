@@ -63,7 +63,8 @@ public final class Conversions {
     if (hasNull(values.nulls()) && !target.nullable()) {
       throw EngineException.of(
           ErrorCode.CANNOT_INSERT_NULL_IN_ORDINARY_COLUMN,
-          "cannot convert NULL of %s to %s; use a Nullable type, or replace NULL with ifNull",
+          "cannot convert NULL of %s to %s, which is not Nullable; convert to a Nullable"
+              + " type, or replace NULL with ifNull",
           from.text(),
           to.text());
     }

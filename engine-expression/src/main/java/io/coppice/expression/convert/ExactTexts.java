@@ -52,7 +52,7 @@ public final class ExactTexts {
                 + (day ? "a time of day" : "digits of a second")
                 + ", which "
                 + to.text()
-                + " does not keep");
+                + " does not keep; shorten the value, or use a type that keeps it");
       }
     }
   }

@@ -202,7 +202,8 @@ final class NestedText {
         if (in.text.accept('\'') || in.text.accept('[')) {
           throw EngineException.of(
               ErrorCode.CANNOT_READ_ARRAY_FROM_TEXT,
-              "expected a number at byte %d of %s",
+              "cannot convert the string to an array, tuple or map: expected a number at"
+                  + " byte %d of %s",
               in.text.position - in.from - 1,
               in.shown());
         }

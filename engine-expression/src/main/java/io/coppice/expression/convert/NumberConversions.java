@@ -178,7 +178,8 @@ public final class NumberConversions {
         if (!Double.isFinite(scaled)) {
           throw EngineException.of(
               ErrorCode.DECIMAL_OVERFLOW,
-              "%s cannot be converted to %s",
+              "%s cannot be converted to %s, because it is too large or not finite; filter"
+                  + " out or replace such values",
               doubles.values()[i],
               to.text());
         }

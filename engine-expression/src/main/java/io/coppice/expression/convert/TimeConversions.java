@@ -123,7 +123,8 @@ public final class TimeConversions {
   public static EngineException overflow(DataType type) {
     return EngineException.of(
         ErrorCode.DECIMAL_OVERFLOW,
-        "a time is outside the range of %s; a smaller scale holds more years",
+        "a time is outside the range of %s; a smaller scale holds more years, so use a type"
+            + " with fewer digits after the second",
         type.text());
   }
 

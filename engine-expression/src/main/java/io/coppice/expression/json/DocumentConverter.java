@@ -167,7 +167,8 @@ public final class DocumentConverter {
     } else if (!options.is(Flag.JSON_SKIP_INVALID_TYPED_PATHS)) {
       throw EngineException.of(
           ErrorCode.INCORRECT_DATA,
-          "the path %s is of type %s, which does not hold %s",
+          "the path %s is of type %s, which does not hold %s; correct the value, or declare"
+              + " another type for the path in the JSON type",
           JsonInput.shown(path, 0, path.length),
           target.child(index).name(),
           texts.shown(value));

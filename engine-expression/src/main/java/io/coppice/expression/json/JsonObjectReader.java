@@ -204,7 +204,8 @@ public final class JsonObjectReader {
     if (!context.options.is(Flag.JSON_SKIP_INVALID_TYPED_PATHS)) {
       throw EngineException.of(
           ErrorCode.INCORRECT_DATA,
-          "the path %s is of type %s, which does not hold %s",
+          "the path %s is of type %s, which does not hold %s; correct the value, or declare"
+              + " another type for the path in the JSON type",
           shown(path),
           path.typed.type.text(),
           JsonInput.shown(in.bytes, start, in.at));

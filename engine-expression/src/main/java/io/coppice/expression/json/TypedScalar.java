@@ -174,7 +174,8 @@ final class TypedScalar extends TypedValue {
           OPAQUE ->
           throw EngineException.of(
               ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
-              "a path of type %s cannot be read from JSON",
+              "a path of type %s cannot be read from JSON; declare another type for that"
+                  + " path in the JSON type",
               type.text());
     };
   }

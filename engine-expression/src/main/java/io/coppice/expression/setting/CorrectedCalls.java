@@ -387,7 +387,9 @@ public final class CorrectedCalls {
     if ((plain.isArray() || plain.isMap()) && call.name().equalsIgnoreCase("nullIf")) {
       throw EngineException.of(
           ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
-          "function nullIf: %s cannot be NULL; use the function if with another value in place of NULL, or set %s = 'former'",
+          "function nullIf: %s cannot be NULL; write if(a = b, other, a) with another value"
+              + " in place of NULL. With %s = 'former' the call is accepted, but gives default"
+              + " values instead of NULL",
           type.text(),
           TypeKeys.COPPICE_FUNCTION_RULES);
     }

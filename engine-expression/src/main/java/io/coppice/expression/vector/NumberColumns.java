@@ -31,7 +31,8 @@ public final class NumberColumns {
     if (!Double.isFinite(value)) {
       throw EngineException.of(
           ErrorCode.CANNOT_CONVERT_TYPE,
-          "the conversion expected a finite number, found %s; replace such values with ifNotFinite",
+          "a conversion to a type without inf and nan expected a finite number, found %s;"
+              + " replace such values with ifNotFinite",
           FloatText.of(value));
     }
     return value;

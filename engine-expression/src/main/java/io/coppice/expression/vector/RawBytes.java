@@ -60,7 +60,8 @@ public final class RawBytes {
     if (!fitWord(values) && !(values instanceof Values.Bigs)) {
       throw EngineException.of(
           ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
-          "a value of %s has no raw bytes that this function could use; convert it to String",
+          "a function that works on the bytes of its argument does not take a value of %s;"
+              + " convert the argument to String",
           type.text());
     }
     int width = type.widthBytes();

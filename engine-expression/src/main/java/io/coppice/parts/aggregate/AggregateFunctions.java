@@ -387,7 +387,8 @@ public final class AggregateFunctions {
     DataType key = map.key().withoutLowCardinality();
     if (!KeyedCounters.takes(key)) {
       throw EngineException.of(
-          ErrorCode.NOT_IMPLEMENTED, "%s: keys of type %s are not supported", name, key.text());
+          ErrorCode.NOT_IMPLEMENTED, "%s: keys of type %s are not supported; convert the map's keys to String or to an"
+              + " integer type", name, key.text());
     }
     Resolved of = resolve(without(name, "Map"), parameters, List.of(map.value()), states);
     return new Resolved(
@@ -484,8 +485,8 @@ public final class AggregateFunctions {
     if (!likeStates(canonical.orElse(name), type.function())) {
       throw EngineException.of(
           ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
-          "%sMerge cannot merge %s, which holds states of another function; use that"
-              + " function's name",
+          "%sMerge cannot merge %s, which holds states of another function; call the"
+              + " function that the type names, with the suffix Merge",
           name,
           type.text());
     }

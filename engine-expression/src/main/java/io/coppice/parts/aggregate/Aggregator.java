@@ -249,9 +249,9 @@ public abstract class Aggregator implements AutoCloseable {
   static EngineException wrappedAverage(DataType argument) {
     return EngineException.of(
         ErrorCode.DECIMAL_OVERFLOW,
-        "the sum in a state of avg(%s) overflows; average a wider type or Float64. To"
-            + " accept wrong averages, set %s = 1 for the query (a materialized view has its"
-            + " own SETTINGS), or %s = 1 for the merges of a table",
+        "the sum in a state of avg(%s) overflows; convert the argument to a wider type or"
+            + " Float64. To accept wrong averages, set %s = 1 for the query (a materialized view"
+            + " has its own SETTINGS), or %s = 1 for the merges of a table",
         argument.text(),
         ChangeKeys.COPPICE_ALLOW_VALUE_LOSS,
         MergeKeys.ALLOW_WRAPPED_AVERAGES);

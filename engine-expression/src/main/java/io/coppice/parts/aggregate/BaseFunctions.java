@@ -328,7 +328,7 @@ final class BaseFunctions {
       throw EngineException.of(
           ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
           "aggregate function %s cannot order values of %s; use a subcolumn of one type,"
-              + " as j.a.:Int64, or convert them",
+              + " such as json.path.:Int64, or cast the values to one type",
           name,
           type.text());
     }
@@ -426,7 +426,8 @@ final class BaseFunctions {
                 () ->
                     EngineException.of(
                         ErrorCode.NOT_IMPLEMENTED,
-                        "%s of %s is not supported yet; it takes arrays with keys and numbers",
+                        "%s of %s is not supported yet; it takes an array of keys, such as"
+                            + " strings or integers, and then arrays of integers or floats",
                         name,
                         types.stream().map(DataType::text).toList()));
     return new Resolved(

@@ -156,7 +156,9 @@ final class Bitmaps extends Aggregator {
       if (bits < Long.SIZE && counts[i] >>> bits != 0) {
         throw EngineException.of(
             ErrorCode.VALUE_IS_OUT_OF_RANGE_OF_DATA_TYPE,
-            "groupBitmap: %s cannot hold the count %d; use bitmapCardinality of the state, or a wider argument",
+            "groupBitmap: %s cannot hold the count %d, and the result has the type of the"
+                + " argument; write bitmapCardinality(groupBitmapState(x)), or convert the"
+                + " argument to a wider type",
             argument.text(),
             counts[i]);
       }

@@ -203,7 +203,8 @@ final class CounterRises extends Aggregator {
     if (!wraps && Long.compareUnsigned(rise, (-1L >>> (Long.SIZE - bits)) - sum) > 0) {
       throw EngineException.of(
           ErrorCode.DECIMAL_OVERFLOW,
-          "%s: the sum overflows %s; convert the values to a wider type. With %s = 1 the merges of a table let it wrap",
+          "%s: the sum overflows %s; convert the values to a wider type. With %s = 1 the"
+              + " merges of a table let the sum wrap around, which stores a wrong value",
           time == PlainType.NOTHING ? "deltaSum" : "deltaSumTimestamp",
           type().text(),
           MergeKeys.ALLOW_WRAPPED_AVERAGES);

@@ -340,7 +340,9 @@ public final class ExpressionCompiler {
     if (!call.parameters().isEmpty()) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "%s cannot be evaluated here: only aggregate functions take parameters in a first pair of brackets, and only functions of single rows are allowed here",
+          "%s cannot be evaluated here: the form f(parameters)(arguments) is only for"
+              + " aggregate functions, which are not allowed here; call an ordinary function, with"
+              + " one pair of brackets",
           call.text());
     }
     if (PinnedSettings.isCall(call)) {

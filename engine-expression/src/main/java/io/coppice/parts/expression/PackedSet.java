@@ -140,7 +140,9 @@ public final class PackedSet {
   private static EngineException unreadable(String digest, String cause) {
     return EngineException.of(
         ErrorCode.CORRUPTED_DATA,
-        "can't read the set %s of a mutation: %s; end the mutation with KILL MUTATION, and send the statement with its subquery again",
+        "can't read the set %s, which holds the stored result of a mutation's subquery: %s;"
+            + " end the mutation with KILL MUTATION, and send the statement with its subquery"
+            + " again",
         digest,
         cause);
   }

@@ -338,8 +338,8 @@ public final class SqlFunctions {
     if (++elements > MAX_ELEMENTS || depth > Expression.MAX_DEPTH / 4) {
       throw EngineException.of(
           ErrorCode.TOO_BIG_AST,
-          "the SQL functions make an expression of more than %d elements or %d levels;"
-              + " simplify them",
+          "the SQL functions (CREATE FUNCTION) that this expression calls expand to more"
+              + " than %d elements or %d levels; simplify them, or nest fewer calls",
           MAX_ELEMENTS,
           Expression.MAX_DEPTH / 4);
     }

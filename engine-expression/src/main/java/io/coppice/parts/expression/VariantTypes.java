@@ -86,7 +86,8 @@ public final class VariantTypes {
         if (alike(one, other)) {
           throw EngineException.of(
               ErrorCode.ILLEGAL_COLUMN,
-              "%s has the similar types %s and %s, so a text could be either; keep one, or set %s = 1",
+              "%s has the similar types %s and %s, so a value read from text could be"
+                  + " either; keep only one of them, or set %s = 1 to accept that ambiguity",
               type.text(),
               other.text(),
               one.text(),

@@ -126,7 +126,8 @@ public final class ArrayFunctions {
             if (total > MAX_RANGE) {
               throw EngineException.of(
                   ErrorCode.ARGUMENT_OUT_OF_BOUND,
-                  "range: more than %d elements in one batch; ask for fewer",
+                  "function range would make more than %d elements in one batch of rows; use"
+                      + " shorter ranges, or lower max_block_size",
                   MAX_RANGE);
             }
             offsets[i + 1] = (int) total;

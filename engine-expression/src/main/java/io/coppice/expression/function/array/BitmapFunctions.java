@@ -173,7 +173,8 @@ public final class BitmapFunctions {
     if (type.isSignedInteger()) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "%s of a bitmap of %s is not supported; use bitmapToArray, or unsigned integers",
+          "%s of a bitmap of %s is not supported; work on the array that bitmapToArray"
+              + " gives, or build the bitmap from unsigned integers",
           call.name(),
           type.text());
     }

@@ -222,7 +222,8 @@ public final class LambdaFunctions {
     if (!Arrays.equals(a.offsets, b.offsets)) {
       throw EngineException.of(
           ErrorCode.SIZES_OF_ARRAYS_DONT_MATCH,
-          "function %s: arrays 1 and %d have different sizes in a row",
+          "function %s: arrays 1 and %d have different sizes in a row; all its arrays must"
+              + " have the same size",
           call.name(),
           index + 1);
     }
@@ -286,7 +287,7 @@ public final class LambdaFunctions {
     if (result.nullable() || !result.isNumber()) {
       throw EngineException.of(
           ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
-          "function %s: cannot add up %s",
+          "function %s: cannot add up %s; the values must be numbers that are not Nullable",
           call.name(),
           result.text());
     }

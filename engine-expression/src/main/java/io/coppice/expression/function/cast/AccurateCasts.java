@@ -62,7 +62,8 @@ public final class AccurateCasts {
     if (to.isContainer()) {
       throw EngineException.of(
           ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
-          "%s: the type %s cannot be Nullable",
+          "%s: the type %s cannot be Nullable, which this function needs to mark a failed"
+              + " conversion; use accurateCast, which fails for a value that does not fit",
           call.name(),
           to.text());
     }

@@ -167,7 +167,7 @@ final class LenientConversions {
     if (scalar && !target.isNumber() && !target.isDateTime()) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "function %s of %s is not supported yet; convert the argument first",
+          "function %s of %s is not supported yet; convert the argument with toString first",
           call.name(),
           from.text());
     }

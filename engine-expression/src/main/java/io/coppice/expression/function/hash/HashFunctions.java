@@ -342,8 +342,8 @@ public final class HashFunctions {
       if (unproven(call.type(i))) {
         throw EngineException.of(
             ErrorCode.NOT_IMPLEMENTED,
-            "%s of %s is not supported: its value is not known to equal ClickHouse's;"
-                + " convert it to String first",
+            "%s of %s is not supported: the hash might differ from ClickHouse's; convert the"
+                + " argument to String first",
             call.name(),
             call.type(i).text());
       }

@@ -114,8 +114,8 @@ final class HashedBytes {
     } else {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "the hash of %s is not supported: its value is not known to equal ClickHouse's;"
-              + " convert it to String first",
+          "the hash of %s is not supported: it might differ from ClickHouse's hash; convert"
+              + " the argument to String first",
           type.name());
     }
   }

@@ -351,7 +351,8 @@ public final class LookupFunctions {
     } else if (!join && shape.keyCount() > 1) {
       throw EngineException.of(
           ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
-          "the key of %s is a tuple, found %s",
+          "the key of %s is a tuple, but the given key has type %s; give a tuple with a"
+              + " value for each key column",
           shape.name(),
           first.text());
     }
@@ -380,7 +381,8 @@ public final class LookupFunctions {
     if (!given.text().matches("IPv4|IPv6|UInt32|FixedString\\(16\\)")) {
       throw EngineException.of(
           ErrorCode.TYPE_MISMATCH,
-          "the key of %s is an IPv4 or IPv6 address, found %s",
+          "the key of %s is an IPv4 or IPv6 address, but the given key has type %s; convert"
+              + " it with toIPv4 or toIPv6",
           shape.name(),
           given.text());
     }
@@ -406,7 +408,9 @@ public final class LookupFunctions {
                     () ->
                         EngineException.of(
                             ErrorCode.UNSUPPORTED_METHOD,
-                            "%s has no HIERARCHICAL attribute",
+                            "%s has no HIERARCHICAL attribute, which this function needs;"
+                                + " mark the attribute that holds the parent's key as HIERARCHICAL"
+                                + " in CREATE DICTIONARY",
                             shape.name())));
     Expression levels =
         arguments.size() > 2

@@ -274,8 +274,8 @@ public final class ArithmeticFunctions {
     if (operation.shift() && Types.big(b)) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "%s by a count of type %s is not supported, as in ClickHouse 26.7; convert the"
-              + " count to at most 64 bits",
+          "%s: the number of bits to shift by has type %s, which is not supported, as in"
+              + " ClickHouse 26.7; convert it to an integer of at most 64 bits",
           call.name(),
           b.text());
     }

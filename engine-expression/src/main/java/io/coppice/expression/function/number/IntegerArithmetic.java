@@ -158,7 +158,7 @@ final class IntegerArithmetic {
     }
     if (!unsigned && x == Long.MIN_VALUE) {
       throw EngineException.of(
-          ErrorCode.DECIMAL_OVERFLOW, "gcd and lcm overflow for the smallest value of Int64");
+          ErrorCode.DECIMAL_OVERFLOW, "gcd and lcm overflow for the smallest value of Int64; filter out that value");
     }
     return unsigned ? x : Bits.abs(x);
   }
@@ -343,7 +343,8 @@ final class IntegerArithmetic {
           }
           throw EngineException.of(
               ErrorCode.ILLEGAL_DIVISION,
-              "integer division by zero or of a value that is not a number");
+              "integer division by zero, or with inf or nan; filter out such values, or use"
+                  + " intDivOrZero");
         }
         if (Math.abs(quotient) >= limit) {
           throw EngineException.of(

@@ -290,7 +290,8 @@ public final class NumberFunctions {
                     || !Double.isFinite(high)) {
                   throw EngineException.of(
                       ErrorCode.BAD_ARGUMENTS,
-                      "function widthBucket needs a number, finite bounds and at least one bucket");
+                      "function widthBucket needs a value that is not nan, finite bounds and"
+                          + " at least one bucket");
                 }
                 return value < low || low >= high
                     ? 0
@@ -335,7 +336,8 @@ public final class NumberFunctions {
             if (result.precision() > type.precision()) {
               throw EngineException.of(
                   ErrorCode.DECIMAL_OVERFLOW,
-                  "function %s: the result does not fit into %s",
+                  "function %s: the result does not fit into %s; ask for a smaller scale in"
+                      + " the third argument",
                   call.name(),
                   type.text());
             }

@@ -167,7 +167,7 @@ public final class WellKnownText {
   private EngineException unexpected(String expected) {
     return EngineException.of(
         ErrorCode.CANNOT_PARSE_TEXT,
-        "the well-known text of a %s: expected %s at byte %d",
+        "cannot read the text as a %s in WKT (well-known text): expected %s at byte %d",
         shape.text(),
         expected,
         tokens.start(1) + 1);

@@ -62,7 +62,8 @@ public final class PrintfFormat {
       } else {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
-            "function printf: the conversion at position %d is not supported",
+            "function printf: the format specifier at position %d is not supported; expected"
+                + " one such as %%d, %%5.2f or %%s, or %%%% for a percent sign",
             at + 1);
       }
     }

@@ -153,8 +153,8 @@ public final class TokenFunctions {
     if (!isWord(given)) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "%s: the token '%s' has a byte that separates tokens; search for one word at a"
-              + " time, or use LIKE",
+          "%s: the token '%s' contains a separator, such as a space or punctuation; search"
+              + " for one word at a time, or use LIKE",
           call.name(),
           call.constantText(1));
     }

@@ -261,7 +261,8 @@ public final class Utf8Functions {
       if (run > MAX_MARKS) {
         throw EngineException.of(
             ErrorCode.CANNOT_NORMALIZE_STRING,
-            "normalizeUTF8%s: more than %d combining marks in a row",
+            "normalizeUTF8%s: the text has more than %d combining marks in a row, which is"
+                + " the limit; remove them, or filter out such texts",
             form,
             MAX_MARKS);
       }

@@ -62,7 +62,8 @@ public final class EpochFunctions {
           if (Math.multiplyHigh(ticks, power.value) != (ticks * power.value) >> 63) {
             throw EngineException.of(
                 ErrorCode.DECIMAL_OVERFLOW,
-                "function %s: the result does not fit into Int64",
+                "function %s: the result does not fit into Int64, because the time is too"
+                    + " far from 1970; use the function for a coarser unit",
                 call.name());
           }
           return ticks * power.value;

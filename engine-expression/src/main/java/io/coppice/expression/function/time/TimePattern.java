@@ -95,7 +95,8 @@ final class TimePattern {
       } else if (joda && "GCYxweEyDMdaKhHkmsSzZ".indexOf(c) < 0) {
         throw EngineException.of(
             ErrorCode.NOT_IMPLEMENTED,
-            "function %s: the format has the letter %s, which is not supported",
+            "function %s: the format has the letter %s, which is not supported; put literal"
+                + " text in single quotes",
             call.name(),
             c);
       } else {

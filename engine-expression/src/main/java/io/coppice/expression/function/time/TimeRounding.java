@@ -78,7 +78,8 @@ final class TimeRounding {
     if (count > Long.MAX_VALUE / span) {
       throw EngineException.of(
           ErrorCode.ARGUMENT_OUT_OF_BOUND,
-          "%s: an interval of %s units is too long",
+          "%s: an interval of %s units is too long to count in seconds; use a shorter"
+              + " interval",
           call.name(),
           count);
     }

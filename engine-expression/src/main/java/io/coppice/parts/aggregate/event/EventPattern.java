@@ -46,7 +46,9 @@ public final class EventPattern {
         if (elements.get(elements.size() - 1).distance() != null) {
           throw new EngineException(
               ErrorCode.BAD_ARGUMENTS,
-              "the pattern of sequenceMatch or sequenceCount has a time condition that does not follow an event");
+              "the pattern of sequenceMatch or sequenceCount has a time condition that does"
+                  + " not follow an event; put each time condition after an event, as in"
+                  + " (?1)(?t<=10)(?2)");
         }
         elements.add(timed(found.group(1), Long.parseLong(found.group(2))));
       } else if (found.group(3) != null) {

@@ -51,7 +51,8 @@ public final class LogarithmicBins implements Sketch {
     if (size > Double.MAX_VALUE / gamma) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "quantileDD cannot store the value %s, whose magnitude is too large",
+          "quantileDD cannot store the value %s, whose magnitude is too large; filter out"
+              + " such values, or use another quantile function",
           value);
     }
     if (size > Double.MIN_NORMAL * gamma) {
