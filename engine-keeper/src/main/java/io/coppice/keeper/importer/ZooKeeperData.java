@@ -104,7 +104,9 @@ public final class ZooKeeperData {
         || !acl.grants().stream().allMatch(grant -> grant.identity().isGrantable())) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "cannot import %s: the keeper supports paths of up to %d names, and the ACL schemes world, digest and ip",
+          "cannot import %s: the keeper supports only paths of up to %d levels, and only the"
+              + " ACL schemes world, digest and ip; delete this znode or change its ACL in"
+              + " ZooKeeper, and import again",
           path,
           Tree.MOST_DEPTH);
     }

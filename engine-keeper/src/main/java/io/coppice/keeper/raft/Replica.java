@@ -229,7 +229,8 @@ public final class Replica implements Member {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
           "%s was first started with the members %s, and now with %s; a keeper cannot change"
-              + " between running alone and in an ensemble. Start it with its first members",
+              + " between running alone and in an ensemble. Start it with the original list of"
+              + " members",
           directory,
           member.initialVoters(),
           config.initialVoters());
@@ -356,9 +357,9 @@ public final class Replica implements Member {
     if (consensus.hasTerminated()) {
       throw EngineException.of(
           ErrorCode.KEEPER_EXCEPTION,
-          "keeper member %d has stopped, because it was removed from its ensemble, or"
-              + " Raft has failed; if it was not replaced on purpose, read its log and restart"
-              + " it",
+          "keeper member %d has stopped, because it was removed from its ensemble, or its"
+              + " consensus protocol (Raft) has failed; if it was not replaced on purpose, read"
+              + " its log and restart it",
           config.id());
     }
     Membership now = consensus.members();

@@ -79,8 +79,8 @@ public record Comparison(long firstIndex, long secondIndex, List<String> differe
       if (start.index() + entries.size() < index) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
-            "cannot rebuild the tree at log index %d from %s, whose changelog holds the entries"
-                + " after %d up to %d; compare with a snapshot file instead",
+            "cannot rebuild the znodes at log index %d from %s, whose changelog holds the"
+                + " entries after %d up to %d; compare with a snapshot file instead",
             index,
             disk.describe(""),
             log.baseIndex(),

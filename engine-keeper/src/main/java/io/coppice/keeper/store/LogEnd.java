@@ -27,8 +27,9 @@ record LogEnd(long segment, long sizeBytes) {
     if (!text.matches()) {
       throw EngineException.of(
           ErrorCode.UNKNOWN_FORMAT_VERSION,
-          "%s is damaged, or a newer release wrote it. Use that release, or delete the"
-              + " file to accept the changelog as it is, without a check for a lost end",
+          "%s is damaged, or a newer release wrote it. It records where the keeper's"
+              + " changelog ends. Use that release, or delete the file. The keeper then accepts"
+              + " the changelog as it is, and cannot notice if its last writes are lost",
           disk.describe(PATH));
     }
     return new LogEnd(Long.parseLong(text.group(1)), Long.parseLong(text.group(2)));

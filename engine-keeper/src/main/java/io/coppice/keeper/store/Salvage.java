@@ -65,9 +65,9 @@ public final class Salvage {
     throw EngineException.of(
         ErrorCode.CORRUPTED_DATA,
         "the keeper's data cannot be rebuilt: no usable snapshot leads to the newest"
-            + " changelog, which is in %s. Add the directory of another member, or leave that"
-            + " directory out, which loses the writes that only it has. The directories"
-            + " failed as follows: %s",
+            + " changelog, which is in %s. Add the directory of another member, or leave out the"
+            + " directory with the newest changelog, which loses the writes that only it has. The"
+            + " directories failed as follows: %s",
         newest.disk().describe(""),
         String.join("; ", problems));
   }
