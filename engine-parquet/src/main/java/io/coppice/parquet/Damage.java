@@ -41,7 +41,9 @@ final class Damage {
   private static EngineException of(String what, Exception e) {
     String said = e.getMessage() == null ? e.getClass().getSimpleName() : e.getMessage();
     return new EngineException(
-        ErrorCode.INCORRECT_DATA, what + " is not a Parquet file, or is damaged: " + said, e);
+        ErrorCode.INCORRECT_DATA,
+        what + " is not a Parquet file, or is damaged: " + said + "; check its format, or get the file again from its source",
+        e);
   }
 
   /** The error for what a valid file may have and this reader does not support. */

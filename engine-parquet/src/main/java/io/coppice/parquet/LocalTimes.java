@@ -64,8 +64,8 @@ final class LocalTimes {
       throw EngineException.of(
           ErrorCode.VALUE_IS_OUT_OF_RANGE_OF_DATA_TYPE,
           "column %s has the local time %s, which does not exist in %s, because the clocks"
-              + " skip it; give the column's type the zone UTC, or set"
-              + " coppice_former_schema_inference = 1, to read it as UTC",
+              + " skip it; to read the time as UTC, give the column's type the zone UTC, or set"
+              + " coppice_former_schema_inference = 1",
           column,
           wall,
           zone);

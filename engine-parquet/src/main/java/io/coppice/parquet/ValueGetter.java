@@ -131,7 +131,7 @@ interface ValueGetter {
       if (ticks < 0 || ticks > day) {
         throw EngineException.of(
             ErrorCode.UNKNOWN_TYPE,
-            "column %s has a time outside of a day, which Parquet cannot store; convert it",
+            "column %s has a time outside of a day, which Parquet cannot store; convert the column to a String or a number",
             v.getName());
       }
       to.write(ticks * factor, r, d);

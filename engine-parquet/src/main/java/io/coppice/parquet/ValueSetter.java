@@ -151,7 +151,7 @@ interface ValueSetter {
       if (unscaled.bitLength() >= (type.precision() <= 38 ? 128 : 256)) {
         throw EngineException.of(
             ErrorCode.DECIMAL_OVERFLOW,
-            "column %s: a value of %d bits is not a %s; it is too large for that type, so check the program that wrote the file",
+            "column %s: a value of %d bits is not a %s; the value is too large for that type, so check the program that wrote the file",
             element.getName(),
             unscaled.bitLength() + 1,
             type.text());

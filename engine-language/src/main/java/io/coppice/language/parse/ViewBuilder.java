@@ -115,7 +115,8 @@ final class ViewBuilder {
       throw new EngineException(
           ErrorCode.BAD_ARGUMENTS,
           "REFRESH needs a period above 0. With EVERY, the period must be either in months"
-              + " and years or in smaller units, and an OFFSET must be shorter than it");
+              + " and years or in smaller units, and an OFFSET must be shorter than the period."
+              + " With AFTER, leave OFFSET out");
     }
     return new Refresh(
         node.every != null,

@@ -422,7 +422,7 @@ record MutationPlan(
               () ->
                   EngineException.of(
                       ErrorCode.NO_SUCH_COLUMN_IN_TABLE,
-                      "the mutation writes column %s, which the table does not have; stop it with KILL MUTATION",
+                      "the mutation writes column %s, which the table does not have; stop the mutation with KILL MUTATION",
                       name));
     }
 

@@ -79,7 +79,7 @@ final class SupportCheck {
           && (!ArrowMapping.readable(type.get()) || part.holds(name) && !part.readable(name))) {
         throw EngineException.of(
             ErrorCode.NOT_IMPLEMENTED,
-            "part %s would have its column %s of type %s rewritten, which is not supported; run the statement in ClickHouse",
+            "part %s: the statement would rewrite column %s of type %s, which is not supported; run the statement in ClickHouse",
             part.name(),
             name,
             type.get().text());

@@ -171,7 +171,7 @@ public record GraphiteRollup(
     if (rollup == null) {
       throw EngineException.of(
           ErrorCode.NO_ELEMENTS_IN_CONFIG,
-          "table %s: there is no Graphite rollup '%s'; add it to the configuration",
+          "table %s: there is no Graphite rollup '%s'; add it to the configuration of the server, or in Java with EngineConfig.withGraphiteRollups",
           table.name(),
           name);
     }

@@ -126,7 +126,7 @@ final class RolledUpRows implements FoldedColumn, Folding.Grouping {
     }
     throw EngineException.of(
         ErrorCode.NO_SUCH_COLUMN_IN_TABLE,
-        "the Graphite rollup needs column %s, which the table does not have",
+        "the Graphite rollup needs column %s, which the table does not have; add the column, or correct its name in the rollup's configuration",
         name);
   }
 
@@ -299,7 +299,7 @@ final class RolledUpRows implements FoldedColumn, Folding.Grouping {
     if (resolved.type() != PlainType.FLOAT64) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "the Graphite rollup cannot use function %s, which returns %s, expected Float64",
+          "the Graphite rollup cannot use function %s, which returns %s, expected Float64; choose a function such as avg or max in the rollup's configuration",
           function,
           resolved.type().text());
     }
