@@ -66,9 +66,9 @@ record Body(MethodHandle handle, List<Type> parameters, Type result) {
     } catch (ReflectiveOperationException | InaccessibleObjectException e) {
       throw new EngineException(
           ErrorCode.BAD_ARGUMENTS,
-          "the classes of the lambda "
+          "the parameter and result types of the lambda "
               + type.getName()
-              + " cannot be read; open its package to Coppice, or use ofMethod",
+              + " cannot be read; open its package to Coppice, or use JavaFunction.ofMethod",
           e);
     }
   }
@@ -86,7 +86,7 @@ record Body(MethodHandle handle, List<Type> parameters, Type result) {
     if (found.size() != 1) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "%s has %d methods %s, expected one; use ofMethod",
+          "class %s has %d methods %s, expected one; choose the method with JavaFunction.ofMethod",
           type.getName(),
           found.size(),
           called.getName());

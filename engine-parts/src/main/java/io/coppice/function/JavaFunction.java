@@ -226,7 +226,7 @@ public final class JavaFunction {
     if (fold.isPresent()) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "the Java aggregate function %s always skips rows with NULL, so it cannot be made to receive them",
+          "the Java aggregate function %s always skips rows with NULL, so it cannot be made to receive them; leave takingNulls() out",
           name);
     }
     return new JavaFunction(name, body, fold, type, deterministic, true);
@@ -300,8 +300,9 @@ public final class JavaFunction {
             && AggregateFunctions.known("any" + other.name().substring(name.length()))) {
           throw EngineException.of(
               ErrorCode.FUNCTION_ALREADY_EXISTS,
-              "function %s already exists, and its name would be read as %s with a combinator;"
-                  + " choose another name",
+              "function %s already exists, and its name would be read as the new aggregate"
+                  + " function %s with a combinator, a suffix such as If; choose another name for"
+                  + " the new function",
               other.name(),
               name);
         }

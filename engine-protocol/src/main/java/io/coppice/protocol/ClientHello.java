@@ -88,8 +88,9 @@ public record ClientHello(
     if (List.of(in.name(), in.name()).contains("chunked")) {
       throw new EngineException(
           ErrorCode.NOT_IMPLEMENTED,
-          "chunked packets are not supported; set the peer's proto_caps to notchunked or"
-              + " chunked_optional");
+          "chunked packets are not supported, but the other end of the connection requires"
+              + " them; in the configuration of that ClickHouse client or server, set proto_caps"
+              + " to notchunked or chunked_optional");
     }
   }
 

@@ -48,7 +48,7 @@ record ColumnKinds(Encodings.Kind inner, boolean replicated, boolean detached) {
         if (kinds.replicated || kinds.detached) {
           throw new EngineException(
               ErrorCode.NOT_IMPLEMENTED,
-              "the block sends an element of a tuple as indexes into its values, which is not supported; send with enable_lazy_columns_replication = 0");
+              "a received block has an element of a tuple in ClickHouse's replicated column encoding, which is not supported; on the sender, set enable_lazy_columns_replication = 0");
         }
         elements.add(kinds.inner);
       }

@@ -115,7 +115,7 @@ public record QueryPacket(
     if (stage < 0 || stage >= Stage.values().length) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "query stage %s is not supported; leave serialize_query_plan at 0",
+          "query stage %s is not supported; on the ClickHouse server that sent the query, leave serialize_query_plan at 0",
           Long.toUnsignedString(stage));
     }
     boolean compressed = in.varUInt() != 0;
@@ -160,8 +160,8 @@ public record QueryPacket(
     } else if (!parameters.isEmpty()) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "protocol revision %d has no query parameters; upgrade the server, or write the"
-              + " values into the statement",
+          "the server is too old: its protocol revision %d has no query parameters; upgrade"
+              + " the server, or write the values into the statement",
           revision);
     }
     return out;

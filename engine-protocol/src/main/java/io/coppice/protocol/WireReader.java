@@ -73,7 +73,7 @@ public abstract class WireReader {
     if (count < 0 || count > most) {
       throw EngineException.of(
           ErrorCode.TOO_LARGE_ARRAY_SIZE,
-          "the other end of a native protocol connection, or a spool file, announces %s %s, but at most %d are allowed; send fewer. If the sender did not mean to send that much, the data is damaged or is not in the native protocol; check the port, or the file",
+          "a native protocol packet or a spool file announces %s %s, but at most %d are allowed; send fewer. If you did not send that many, check that the connection uses the native port, or that the spool file is not damaged",
           Long.toUnsignedString(count),
           what,
           most);
@@ -92,7 +92,7 @@ public abstract class WireReader {
     if (size < 0 || size > mostBytes) {
       throw EngineException.of(
           ErrorCode.TOO_LARGE_STRING_SIZE,
-          "the other end of a native protocol connection, or a spool file, announces %s of %s bytes, but at most %d are allowed; send a shorter text. If the sender did not mean to send that much, the data is damaged or is not in the native protocol; check the port, or the file",
+          "a native protocol packet or a spool file announces %s of %s bytes, but at most %d are allowed; send a shorter text. If you did not send that much, check that the connection uses the native port, or that the spool file is not damaged",
           what,
           Long.toUnsignedString(size),
           mostBytes);

@@ -67,7 +67,7 @@ public record WireSettings(Map<String, String> values, Set<String> important, Se
       if (++count > MAX_SETTINGS) {
         throw EngineException.of(
             ErrorCode.TOO_LARGE_ARRAY_SIZE,
-            "the other end of a native protocol connection, or a spool file, lists more than %d settings or parameters; send fewer",
+            "a received query or a spool file lists more than %d settings or parameters; send fewer",
             MAX_SETTINGS);
       }
       leftBytes = Math.max(0, leftBytes - name.length());
@@ -88,7 +88,7 @@ public record WireSettings(Map<String, String> values, Set<String> important, Se
       if (leftBytes <= 0) {
         throw EngineException.of(
             ErrorCode.TOO_LARGE_STRING_SIZE,
-            "the other end of a native protocol connection, or a spool file, lists more than %d bytes of settings or parameters; send fewer or shorter values",
+            "a received query or a spool file lists more than %d bytes of settings or parameters; send fewer or shorter values",
             MAX_TEXT_BYTES);
       }
       values.put(name, value);

@@ -56,7 +56,7 @@ public record ArrowArray(
       if (dictionary == null) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
-            "column %s is encoded by dictionary %d, which was not given",
+            "Arrow column %s is encoded by dictionary %d, which was not given; pass the dictionary with the data, or decode the column first",
             vector.getName(),
             encoding.getId());
       }
@@ -117,7 +117,7 @@ public record ArrowArray(
   EngineException invalid(String format, Object... arguments) {
     return EngineException.of(
         ErrorCode.INCORRECT_DATA,
-        "Arrow column %s is damaged: %s",
+        "Arrow column %s is damaged: %s; check the program that wrote the Arrow data",
         field.getName(),
         String.format(Locale.ROOT, format, arguments));
   }

@@ -399,7 +399,7 @@ final class PlainVectors {
         throw new RefusedValue(
             ErrorCode.VALUE_IS_OUT_OF_RANGE_OF_DATA_TYPE,
             row,
-            "the value has more digits than its Arrow type allows");
+            "the value has more digits than its Arrow type allows; check the program that wrote the Arrow data");
       }
     }
   }

@@ -216,7 +216,7 @@ public final class CreateCheck {
       if (!aggregates(assignment.expression())) {
         throw EngineException.of(
             ErrorCode.BAD_TTL_EXPRESSION,
-            "TTL GROUP BY sets column %s without an aggregate function",
+            "TTL GROUP BY sets column %s without an aggregate function; wrap the value in one, such as sum() or any()",
             assignment.column());
       }
       if (table.column(assignment.column()).filter(ColumnDefinition::stored).isEmpty()) {
@@ -283,7 +283,7 @@ public final class CreateCheck {
         if (keys.contains(rule.column())) {
           throw EngineException.of(
               ErrorCode.ILLEGAL_COLUMN,
-              "column %s is used in a key and has a TTL; only other columns may expire",
+              "column %s is used in a key and has a TTL; only other columns may expire, so remove this column's TTL",
               rule.column());
         }
       }

@@ -129,7 +129,7 @@ final class EngineRules {
                 EngineException.of(
                     ErrorCode.NO_SUCH_COLUMN_IN_TABLE,
                     "table %s: its %s engine names %s as %s column, which is not a stored column of"
-                        + " it",
+                        + " the table",
                     table.name(),
                     table.kind(),
                     name,
@@ -164,7 +164,7 @@ final class EngineRules {
     if (arguments.get(0).bare().equals(arguments.get(1).bare())) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "table %s: both columns of its %s engine are %s, expected two different columns",
+          "table %s: both column arguments of its %s engine are %s, expected two different columns",
           table.name(),
           table.kind(),
           arguments.get(0).text());

@@ -61,7 +61,7 @@ final class IndexArguments {
       if (type.isPresent() && type.get().storage() == PlainType.IPV6) {
         throw EngineException.of(
             ErrorCode.NOT_IMPLEMENTED,
-            "index %s of type %s: an IPv6 address cannot be split into tokens; index toString(%s)",
+            "index %s of type %s: an IPv6 address cannot be split into tokens; put the index on toString(%s) instead",
             index.name(),
             index.type().text(),
             element.text());

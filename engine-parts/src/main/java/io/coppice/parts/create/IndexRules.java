@@ -83,7 +83,7 @@ final class IndexRules {
       if (type.storage() instanceof DataType.ArrayType array && array.element().bare().isArray()) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
-            "index %s of type bloom_filter: %s has type %s, expected arrays of plain values",
+            "index %s of type bloom_filter: %s has type %s, expected arrays of plain values, not arrays of arrays; put the index on arrayFlatten() of it",
             index.name(),
             element.text(),
             type.text());
@@ -141,7 +141,7 @@ final class IndexRules {
         if (compiled.isPresent() && !texts.add(compiled.get().text()) && !suspicious) {
           throw EngineException.of(
               ErrorCode.BAD_ARGUMENTS,
-              "index %s has %s twice; set allow_suspicious_indices = 1 to allow it",
+              "index %s has %s twice; remove one of the two, or set allow_suspicious_indices = 1 to allow it",
               index.name(),
               element.text());
         }

@@ -142,7 +142,7 @@ final class KeyRules {
         if (!table.column(column).orElseThrow().stored()) {
           throw EngineException.of(
               ErrorCode.UNKNOWN_IDENTIFIER,
-              "the %s uses column %s, which is %s and not stored",
+              "the %s uses column %s, which is %s and not stored; use a stored column, or make this one MATERIALIZED",
               role,
               column,
               table.column(column).orElseThrow().defaultKind());

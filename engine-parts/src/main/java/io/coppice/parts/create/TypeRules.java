@@ -145,7 +145,7 @@ final class TypeRules {
     if (function.equals("sum") && !sum(stored).equals(stored)) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "%s: the sum of %s has type %s, so declare the column with that type",
+          "%s: the sum of %s has type %s, so declare the column with that type as the second argument",
           type.text(),
           stored.text(),
           sum(stored).text());

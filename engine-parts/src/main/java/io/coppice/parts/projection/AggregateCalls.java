@@ -31,7 +31,7 @@ public final class AggregateCalls {
             () ->
                 EngineException.of(
                     ErrorCode.NOT_IMPLEMENTED,
-                    "the parameter %s of an aggregate function is not a number",
+                    "the parameter %s of an aggregate function is not a number; only numbers are supported as parameters here",
                     parameter.text()))
         .longValue();
   }

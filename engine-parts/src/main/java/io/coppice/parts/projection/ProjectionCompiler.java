@@ -110,7 +110,7 @@ final class ProjectionCompiler {
           "the projection neither aggregates nor has a column in ORDER BY; add GROUP BY, or ORDER BY with a column");
     }
     if (Set.copyOf(key).size() < key.size()) {
-      throw EngineException.of(ErrorCode.BAD_ARGUMENTS, "ORDER BY has an element twice");
+      throw EngineException.of(ErrorCode.BAD_ARGUMENTS, "ORDER BY has an element twice; remove one of the two");
     }
     query.items().forEach(compiler::compile);
     key.forEach(this::key);
@@ -234,11 +234,11 @@ final class ProjectionCompiler {
     if (AggregateFunctions.lossy(type)) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "a projection cannot store %s, because its states would %s",
+          "a projection cannot store %s, because its intermediate results would %s",
           call.text(),
           AggregateFunctions.mergesLossily(type)
-              ? "miss resets where their times overlap; compute it in the query instead"
-              : "drop fractions; convert the weight by toFloat64");
+              ? "miss counter resets where their time ranges overlap; compute it in the query instead"
+              : "drop fractions; convert the weight argument with toFloat64");
     }
     String name = ProjectionNames.of(written);
     states.add(new Projection.State(name, call, function, arguments));

@@ -57,7 +57,7 @@ public final class ClassTypes {
                       EngineException.of(
                           ErrorCode.UNKNOWN_TYPE,
                           "no column type corresponds to %s, the type of the component %s of %s; give the"
-                              + " columns as a structure",
+                              + " columns as a structure, such as 'id Int64, name String'",
                           component.getGenericType().getTypeName(),
                           component.getName(),
                           record.getName()));

@@ -350,7 +350,7 @@ public abstract class ColumnValues {
   private EngineException nullAs(Class<?> primitive) {
     return EngineException.of(
         ErrorCode.CANNOT_CONVERT_TYPE,
-        "NULL cannot be read as %s; ask whether it is NULL first, or read an object",
+        "NULL cannot be read as %s; check with isNull() first, or read the value as a boxed type, such as Long",
         primitive);
   }
 

@@ -45,7 +45,7 @@ final class MapValues extends ArrayValues {
       if (map.containsKey(key)) {
         throw EngineException.of(
             ErrorCode.CANNOT_CONVERT_TYPE,
-            "a map has the key %s twice; read it as a List of pairs",
+            "a map has the key %s twice, which a Java Map cannot hold; read the column as a List of pairs",
             shown(key));
       }
       map.put(key, pairs.element(1).getAs(i, JavaTypes.argument(wanted, 1)));

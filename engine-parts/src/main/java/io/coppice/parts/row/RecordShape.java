@@ -75,7 +75,7 @@ public final class RecordShape {
     if (IntStream.of(positions).distinct().count() < positions.length) {
       throw EngineException.of(
           ErrorCode.DUPLICATE_COLUMN,
-          "two components of the record %s match the same one of the columns %s; rename one of them",
+          "two components of the record %s match the same one of the columns %s, because case and underscores are ignored; rename one of the two components",
           record.getSimpleName(),
           columns);
     }

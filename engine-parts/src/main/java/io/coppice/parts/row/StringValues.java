@@ -162,7 +162,7 @@ class StringValues extends OffsetValues {
       } else {
         throw EngineException.of(
             ErrorCode.CANNOT_CONVERT_TYPE,
-            "a String has half a surrogate pair at index %d, which UTF-8 cannot hold",
+            "a String has half a surrogate pair at index %d, which UTF-8 cannot hold; remove that char, and check whether the text was cut in the middle of a character",
             i);
       }
     }

@@ -975,7 +975,7 @@ public final class LoadedPart {
       if (count != expected || Math.min(granularity, rowCount) > MAX_GRANULE_ROWS) {
         throw EngineException.of(
             ErrorCode.CORRUPTED_DATA,
-            "%s has %d marks; %d rows in granules of %d need %d. If the table has a different index_granularity, give its CREATE TABLE",
+            "%s has %d marks; %d rows in granules of %d need %d. If the table has a different index_granularity, give its CREATE TABLE (--schema on the command line). Otherwise the part is damaged, so restore it from a replica or a backup",
             file,
             count,
             rowCount,

@@ -1129,7 +1129,7 @@ public final class Scan {
         if (before != null && !before.equals(column.getValue())) {
           throw EngineException.of(
               ErrorCode.TYPE_MISMATCH,
-              "column %s has type %s in part %s and %s in others; give the table's CREATE TABLE",
+              "column %s has type %s in part %s and %s in others; give the table's CREATE TABLE (--schema on the command line), which decides the type",
               column.getKey(),
               column.getValue().text(),
               part.name(),

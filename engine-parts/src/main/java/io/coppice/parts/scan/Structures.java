@@ -74,7 +74,8 @@ record Structures(Optional<TableDefinition> table) {
         throw EngineException.of(
             ErrorCode.THERE_IS_NO_COLUMN,
             "part %s has no column %s, which other parts have; it has %s. Give the table's"
-                + " CREATE TABLE, which has the column's default, or leave the column out",
+                + " CREATE TABLE (--schema on the command line), which has the column's default,"
+                + " or leave the column out",
             part.name(),
             column,
             few(part.columns().keySet()));

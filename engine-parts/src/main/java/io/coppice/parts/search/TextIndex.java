@@ -60,7 +60,7 @@ public final class TextIndex {
     if (!stringType().bare().isStringOrFixedString()) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "%s has type %s, expected String, FixedString or arrays of these",
+          "the text index's expression %s has type %s, expected String, FixedString or arrays of these",
           elements.get(0).text(),
           subjectType.text());
     }
@@ -124,7 +124,7 @@ public final class TextIndex {
         || !Effects.isDeterministic(function)) {
       throw EngineException.of(
           ErrorCode.INCORRECT_QUERY,
-          "the %s %s is not a deterministic function of %s that gives a string",
+          "the text index's %s %s is not a deterministic function of %s that gives a string",
           role,
           written.text(),
           declared.expression().text());

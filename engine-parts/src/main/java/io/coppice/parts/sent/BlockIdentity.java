@@ -66,7 +66,7 @@ public record BlockIdentity(
         ErrorCode.BAD_ARGUMENTS,
         "nothing was stored: the query returns several blocks of rows in no fixed order,"
             + " so a retry with the same token could lose or double rows. Use ORDER BY ALL"
-            + " from the first attempt on, or set deduplicate_insert_select ="
-            + " 'enable_even_for_bad_queries' to accept that risk");
+            + " in the query, in the first attempt and in every retry, or set"
+            + " deduplicate_insert_select = 'enable_even_for_bad_queries' to accept that risk");
   }
 }

@@ -108,7 +108,7 @@ public final class MissingValues {
       } else if (isRandom(column.expression().get()) && isComputedAgain(name, given)) {
         throw EngineException.of(
             ErrorCode.CANNOT_INSERT_NULL_IN_ORDINARY_COLUMN,
-            "the default of %s needs column %s, which the input lacks and whose own default is random, so the two could disagree; give both columns or neither",
+            "the default of %s needs column %s, which the input lacks and whose own default is random. The stored value of that column could differ from the one that was used; give both columns or neither",
             String.join(", ", computing),
             name);
       } else {

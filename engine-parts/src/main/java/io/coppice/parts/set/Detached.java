@@ -41,7 +41,7 @@ final class Detached {
     }
     throw EngineException.of(
         ErrorCode.DIRECTORY_ALREADY_EXISTS,
-        "part %s is in %s %d times already; remove what is not needed there",
+        "part %s is in %s %d times already; remove the copies that you do not need, with ALTER TABLE … DROP DETACHED PART, and try again",
         part,
         disk.describe(DIRECTORY),
         MAX_ATTEMPTS);

@@ -330,8 +330,8 @@ final class PartDirectory {
   static EngineException intersection(PartName one, PartName other) {
     return EngineException.of(
         ErrorCode.LOGICAL_ERROR,
-        "parts %s and %s have blocks in common and neither covers the other; move the one that"
-            + " does not belong here to %s/",
+        "parts %s and %s have blocks in common and neither covers the other, so they cannot"
+            + " both belong to this table; move the one that does not belong here to %s/",
         one,
         other,
         Detached.DIRECTORY);

@@ -335,7 +335,7 @@ public final class PartSet {
     if (stale) {
       throw new EngineException(
           ErrorCode.UNKNOWN_TABLE,
-          "the table is closed, because a change of its parts has failed; DETACH and ATTACH it");
+          "the table is closed, because a change of its parts has failed; DETACH and ATTACH it to open it again");
     }
   }
 

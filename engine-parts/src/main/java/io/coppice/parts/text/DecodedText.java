@@ -131,9 +131,9 @@ public final class DecodedText extends InputStream {
             : starts(head, 0xD0, 0xCF, 0x11, 0xE0, 0xA1, 0xB1)
                 ? "an Excel workbook; save it as CSV"
                 : starts(head, 'P', 'A', 'R', '1', 0x15)
-                    ? "Parquet; state that format"
+                    ? "Parquet; state that format instead of a text format"
                     : starts(head, 'A', 'R', 'R', 'O', 'W', '1', 0, 0)
-                        ? "Arrow; state that format"
+                        ? "Arrow; state that format instead of a text format"
                         : "";
     if (!kind.isEmpty()) {
       throw EngineException.of(ErrorCode.INCORRECT_DATA, "%s is not text but %s", name, kind);

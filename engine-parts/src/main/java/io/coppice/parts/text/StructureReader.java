@@ -186,7 +186,7 @@ public final class StructureReader {
   public static EngineException unknown(DataFormat format, String name, String why) {
     return EngineException.of(
         ErrorCode.CANNOT_EXTRACT_TABLE_STRUCTURE,
-        "the columns of %s can't be inferred from its %s: %s; give them in the argument structure",
+        "the columns of %s can't be inferred from its %s: %s; give the columns in the argument structure, as in 'id Int64, name String'",
         name,
         format.text(),
         why);

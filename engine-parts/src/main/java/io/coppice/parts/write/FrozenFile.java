@@ -69,7 +69,7 @@ public final class FrozenFile {
     if (!entry(content).equals(checksums(part).files().get(NAME))) {
       throw EngineException.of(
           ErrorCode.CHECKSUM_DOESNT_MATCH,
-          "%s is damaged; copy the frozen part again",
+          "%s is damaged; copy the frozen part again from the directory that ALTER TABLE … FREEZE wrote",
           part.describe(NAME));
     }
     String[] lines = new String(content, StandardCharsets.UTF_8).split("\n", 3);

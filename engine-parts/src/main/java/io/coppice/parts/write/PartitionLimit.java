@@ -31,7 +31,7 @@ public record PartitionLimit(long most, boolean refusing) {
             ErrorCode.TOO_MANY_PARTS,
             "an insert of %d rows into table %s would write %d partitions, each as its own"
                 + " part, but at most %d are allowed; choose a coarser partition key, sort the"
-                + " rows by it, or raise max_partitions_per_insert_block",
+                + " rows by the partition key, or raise max_partitions_per_insert_block",
             rows,
             table,
             partitions,

@@ -91,7 +91,7 @@ public final class RowBinaryJson implements BinaryValues.OtherForm {
     if (own.type().hasDynamicStructure()) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "%s is not applied to a value of %s inside %s; turn that setting off, or cast the column to String",
+          "the setting %s is not supported for a value of %s inside %s; turn that setting off, or cast the column to String",
           setting.text(),
           own,
           type);

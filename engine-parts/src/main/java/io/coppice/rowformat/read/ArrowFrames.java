@@ -37,7 +37,7 @@ final class ArrowFrames extends InputStream {
   private static EngineException absurd(String what, long found, long most) {
     return EngineException.of(
         ErrorCode.INCORRECT_DATA,
-        "not an Arrow stream: a message claims %s of %s bytes, but the limit is %s",
+        "not an Arrow stream: a message claims %s of %s bytes, but the limit is %s; check that the input is in the Arrow format, and is not damaged",
         what,
         found,
         most);

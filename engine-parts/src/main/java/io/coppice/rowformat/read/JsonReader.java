@@ -132,7 +132,7 @@ public final class JsonReader extends RowReader {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
           "format %s fills one column of type %s, and %s has %s; name such a column in"
-              + " brackets after the table's name",
+              + " brackets after the table's name, as in INSERT INTO t (c)",
           format,
           documents ? "JSON" : "String",
           table.name(),

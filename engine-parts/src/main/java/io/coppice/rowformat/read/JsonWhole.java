@@ -203,7 +203,7 @@ public final class JsonWhole {
         && !reader.options.settings().inferred()) {
       throw EngineException.of(
           ErrorCode.INCORRECT_DATA,
-          "%s: column %s has type %s in the input, but table %s has it as %s",
+          "%s: column %s has type %s in the input, but table %s has it as %s; correct the type in the input, or set input_format_json_validate_types_from_metadata = 0 to ignore the input's types",
           reader.name,
           column.name(),
           type,

@@ -112,7 +112,7 @@ public final class RowBinaryInput implements BatchReader {
     if (names.size() != head.get(0).size()) {
       throw EngineException.of(
           ErrorCode.INCORRECT_DATA,
-          "%s has %d columns, expected %d",
+          "%s has %d columns, expected %d; list the input's columns in the INSERT, or set input_format_with_names_use_header = 1 to match them by name",
           name,
           head.get(0).size(),
           names.size());

@@ -226,7 +226,7 @@ public final class ValuesReader extends RowReader {
     if (!expressions) {
       throw EngineException.of(
           ErrorCode.CANNOT_PARSE_INPUT_ASSERTION_FAILED,
-          "'%s' is not a literal of type %s, and %s is off",
+          "'%s' is not a literal of type %s, and %s is off; write a literal, or set that setting to 1 to allow expressions",
           text.strip(),
           definition.type().text(),
           FormatSetting.VALUES_EXPRESSIONS.text());
