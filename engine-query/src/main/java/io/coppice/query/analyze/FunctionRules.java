@@ -78,8 +78,8 @@ final class FunctionRules {
     if (rules.equals(CorrectedCalls.THROW) && !corrected.equals(call)) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "the result of %s depends on the setting %s, which is 'throw'; set it to the"
-              + " rules that you want",
+          "the result of %s depends on the setting %s, which is 'throw'; set it to"
+              + " 'current', or to 'former' for the results of earlier releases",
           call.name(),
           KEY);
     }

@@ -145,7 +145,7 @@ final class JoinAnalyzer {
     if (side.call().isPresent() && (kind == Join.Kind.RIGHT || kind == Join.Kind.FULL)) {
       throw EngineException.of(
           ErrorCode.INVALID_JOIN_ON_EXPRESSION,
-          "the LATERAL subquery of a %s JOIN uses the left side; write an INNER or LEFT JOIN",
+          "the LATERAL subquery of a %s JOIN uses the left side, which this kind of join does not allow; write an INNER or LEFT JOIN",
           kind);
     }
     Map<String, String> leftKeys = new LinkedHashMap<>();

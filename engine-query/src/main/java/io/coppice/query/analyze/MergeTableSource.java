@@ -116,8 +116,8 @@ final class MergeTableSource extends DeclaredSource {
       throw new EngineException(
           ErrorCode.NOT_IMPLEMENTED,
           "FINAL on this Merge table is not supported with PREWHERE, nor with a row policy"
-              + " on columns outside the sorting key; use WHERE, or put the policy on the"
-              + " underlying tables");
+              + " on columns outside the sorting key; use WHERE instead of PREWHERE, or put the"
+              + " policy on the underlying tables");
     }
     return new MergeTableSource(this);
   }

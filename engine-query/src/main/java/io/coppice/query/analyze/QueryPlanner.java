@@ -220,7 +220,7 @@ public final class QueryPlanner {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
           "%s is not supported together with WITH TIES, or with the settings limit and"
-              + " offset; set it to 0, or use a plain LIMIT",
+              + " offset; set exact_rows_before_limit = 0, or use a plain LIMIT",
           QueryKeys.EXACT_ROWS_BEFORE_LIMIT);
     }
     QueryPlanner names = with(select.with());

@@ -80,7 +80,7 @@ final class RecursiveQuery {
           || last != Query.Operator.UNION_ALL && last != Query.Operator.UNION_DISTINCT) {
         throw EngineException.of(
             ErrorCode.UNSUPPORTED_METHOD,
-            "the recursive query %s has %s; join its steps either by UNION ALL or by UNION DISTINCT",
+            "the recursive query %s has %s, which is not supported at that place; join its steps either by UNION ALL or by UNION DISTINCT, and do not mix the two",
             element.name(),
             operator.text());
       }

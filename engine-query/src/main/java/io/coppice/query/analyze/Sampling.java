@@ -78,7 +78,7 @@ record Sampling(Select.Ratio ratio, Optional<Select.Ratio> offset, Expression ke
       // The factor of the sample would tell how many rows a policy hides.
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "SAMPLE with a number of rows needs the right to read the whole table; give a fraction, such as 0.1");
+          "SAMPLE with a number of rows needs the right to read the whole table, without a row policy; give a fraction, such as 0.1");
     }
     subqueries.dependOnStatement();
     List<Expression> own =

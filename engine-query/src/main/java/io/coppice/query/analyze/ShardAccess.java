@@ -108,8 +108,8 @@ public final class ShardAccess
     if (context.client().filter(client -> !client.server().allowsRemote(host, port)).isPresent()) {
       throw EngineException.of(
           ErrorCode.UNACCEPTABLE_URL,
-          "clients of this server may not connect to %s:%d; list it in remote_url_allow_hosts, or"
-              + " use cluster()",
+          "clients of this server may not connect to %s:%d; list it in"
+              + " remote_url_allow_hosts in the server's configuration, or use cluster()",
           host,
           port);
     }

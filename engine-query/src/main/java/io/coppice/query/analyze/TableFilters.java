@@ -191,7 +191,7 @@ public final class TableFilters {
                             .equals(Parser.expression(entry.getValue())))) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "other servers run this statement, so name the database of each table in %s",
+          "the setting %s names a table without its database, and other servers that run this statement could take another table; name the database of each table in that setting",
           QueryKeys.ADDITIONAL_TABLE_FILTERS);
     }
   }

@@ -114,7 +114,7 @@ public final class TableFunctions {
     if (rows == null) {
       throw new EngineException(
           ErrorCode.INVALID_USAGE_OF_INPUT,
-          "input() has rows only in INSERT … SELECT … FROM input('structure') FORMAT name");
+          "input() has rows only in a statement of the form INSERT … SELECT … FROM input('structure') FORMAT name");
     }
     return rows.open(context);
   }

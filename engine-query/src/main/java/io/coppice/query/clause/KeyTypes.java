@@ -39,7 +39,8 @@ public final class KeyTypes {
           ErrorCode.ILLEGAL_COLUMN,
           "rows cannot be %s by %s of type %s, because equal numbers of different types,"
               + " and 0 and -0, would count as different. Use a subcolumn of one type, such as"
-              + " j.a.:Int64, or convert it, as in j.a::String. Set %s = 1 to accept that difference",
+              + " j.a.:Int64, or convert it, as in j.a::String. Set %s = 1 to allow the key,"
+              + " although such equal values then count as different",
           how,
           key.text(),
           type.text(),

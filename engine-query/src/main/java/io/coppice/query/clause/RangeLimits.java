@@ -159,7 +159,7 @@ record RangeLimits(Expression key, Expression start, Expression end) {
   private static EngineException wrong(Expression offset) {
     return EngineException.of(
         ErrorCode.BAD_ARGUMENTS,
-        "the offset %s of a frame must be a constant that is not negative: a number, or an INTERVAL for a date or a time",
+        "the offset %s of a window's frame must be a constant that is not negative: a number, or an INTERVAL for a date or a time",
         offset.text());
   }
 }

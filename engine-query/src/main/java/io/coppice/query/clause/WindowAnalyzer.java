@@ -57,7 +57,7 @@ public final class WindowAnalyzer {
     Window window = call.window();
     if (window.orderBy().isEmpty()) {
       throw new EngineException(
-          ErrorCode.BAD_ARGUMENTS, "a frame of GROUPS needs ORDER BY; add one to the window");
+          ErrorCode.BAD_ARGUMENTS, "a window with a frame of GROUPS needs ORDER BY; add one to the window");
     }
     return new Over(
         FunctionCall.of("denseRank"),
@@ -148,7 +148,8 @@ public final class WindowAnalyzer {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
           "a window that extends window %s may add only ORDER BY and a frame, and the"
-              + " extended window must not have a frame",
+              + " extended window must not have a frame. Only one of the two windows may have"
+              + " ORDER BY; write the whole window out instead",
           name);
     }
     return new Window(

@@ -74,7 +74,7 @@ public final class BoundedRows extends ForwardedRows {
   private static EngineException tooLarge(String limit) {
     return EngineException.of(
         ErrorCode.TOO_MANY_ROWS_OR_BYTES,
-        "the result has more than %s; add a LIMIT, or use result_overflow_mode = 'break'",
+        "the result has more than %s; add a LIMIT, raise that setting, or use result_overflow_mode = 'break' to get a truncated result",
         limit);
   }
 

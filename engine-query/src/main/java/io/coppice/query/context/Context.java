@@ -439,7 +439,7 @@ public record Context(
     if (client.isPresent()) {
       throw EngineException.of(
           ErrorCode.DATABASE_ACCESS_DENIED,
-          "clients may not access the server's files; send and receive rows in the request");
+          "clients may not access the server's files; send and receive rows in the request itself, as with INSERT … FORMAT and SELECT … FORMAT");
     }
   }
 

@@ -89,7 +89,7 @@ public final class ProfileConstraints {
     if (!NUMBER.matcher(text).matches()) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "setting %s: MIN and MAX are for numbers, found %s",
+          "setting %s: a profile's limits MIN and MAX are for numbers, found %s",
           name,
           value.text());
     }

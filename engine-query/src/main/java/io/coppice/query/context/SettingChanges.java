@@ -150,7 +150,7 @@ public final class SettingChanges {
           if (SettingsRegistry.has(name, Trait.WHOLE_STATEMENT) && differs(current, name, value)) {
             throw EngineException.of(
                 ErrorCode.NOT_IMPLEMENTED,
-                "setting %s applies to a whole statement; move it from the subquery to the end",
+                "setting %s applies to a whole statement; move it from the subquery to the end of the outermost query",
                 name);
           }
         });
@@ -173,12 +173,12 @@ public final class SettingChanges {
     if (name.equals(Settings.READONLY) && Settings.readOnly(current)) {
       if (LimitKeys.READONLY.parse(value) != 1) {
         throw EngineException.of(
-            ErrorCode.READONLY, "can't loosen the setting readonly; use another session or user");
+            ErrorCode.READONLY, "can't loosen the setting readonly once it is on; use another session or user that is not read-only");
       }
     } else if (locked(current, name) && !tightens(current, name, value)) {
       throw EngineException.of(
           ErrorCode.READONLY,
-          "can't change the setting %s with readonly = 1; readonly = 2 allows that",
+          "can't change the setting %s with readonly = 1; readonly = 2 allows that, so use a session or a user that has readonly = 2 or 0",
           name);
     } else if (name.equals(LimitKeys.ALLOW_DDL.name()) && !LimitKeys.ALLOW_DDL.in(current)) {
       throw EngineException.of(

@@ -34,8 +34,8 @@ public record GroupResources(
         () -> {
           throw new EngineException(
               ErrorCode.MEMORY_LIMIT_EXCEEDED,
-              "the groups of an aggregation do not fit in memory, and this one cannot use"
-                  + " temporary files; give the query more memory");
+              "the groups of an aggregation do not fit in memory, and this aggregation"
+                  + " cannot use temporary files; group fewer rows, or give the query more memory");
         },
         read,
         allocator);

@@ -219,12 +219,13 @@ public final class JoinTable implements AutoCloseable {
       throw new EngineException(
           ErrorCode.SET_SIZE_LIMIT_EXCEEDED,
           "JOIN: the side that is held in memory exceeds max_rows_in_join or"
-              + " max_bytes_in_join; filter that side, or raise the setting");
+              + " max_bytes_in_join; filter that side (usually the smaller or the right one), or"
+              + " raise these settings");
     }
     if (spilled == null && rowsRead > MAX_ROWS) {
       throw EngineException.of(
           ErrorCode.MEMORY_LIMIT_EXCEEDED,
-          "JOIN: the side that is held in memory has more than %d rows; filter it",
+          "JOIN: the side that is held in memory has more than %d rows; filter that side (usually the smaller or the right one)",
           MAX_ROWS);
     }
   }

@@ -184,7 +184,7 @@ record AppendedRows(
     if (!fits) {
       throw EngineException.of(
           ErrorCode.INCOMPATIBLE_COLUMNS,
-          "the %s of %s has %s, so rows of %s can't be appended; write another file",
+          "the %s of %s has %s, so rows with the columns %s can't be appended; write another file",
           header ? "header" : "first row",
           file,
           header ? "the columns " + line : line.size() + " fields",
@@ -259,7 +259,7 @@ record AppendedRows(
     if (!fits) {
       throw EngineException.of(
           ErrorCode.INCOMPATIBLE_COLUMNS,
-          "the header of %s has the columns %s, so rows of %s can't be appended; write another file",
+          "the header of %s has the columns %s, so rows with the columns %s can't be appended; write another file",
           file,
           own.stream().map(one -> one.name() + shown(one.type())).toList(),
           IntStream.range(0, names.size())

@@ -183,7 +183,8 @@ public final class FileWriters implements AutoCloseable {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
             "the partition strategy hive needs columns of integers, dates, times or strings,"
-                + " and %s is not such a column",
+                + " and %s is not such a column; select it as a column of such a type, and name"
+                + " that column in PARTITION BY",
             key.text());
       }
     }

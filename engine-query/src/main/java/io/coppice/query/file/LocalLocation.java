@@ -122,8 +122,8 @@ final class LocalLocation implements FileLocation {
       if (!FileKeys.ENGINE_FILE_ALLOW_CREATE_MULTIPLE_FILES.in(settings)) {
         throw EngineException.of(
             ErrorCode.CANNOT_APPEND_TO_FILE,
-            "file %s exists, and nothing can be appended to %s; set %s = 1 to overwrite it,"
-                + " or %s = 1 to write another file",
+            "file %s exists, and nothing can be appended to the format %s; set %s = 1 to"
+                + " overwrite it, or %s = 1 to write another file",
             path,
             format,
             FileKeys.ENGINE_FILE_TRUNCATE_ON_INSERT,

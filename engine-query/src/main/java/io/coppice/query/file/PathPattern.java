@@ -210,7 +210,7 @@ final class PathPattern {
   private static EngineException tooMany(long limit) {
     return EngineException.of(
         ErrorCode.BAD_ARGUMENTS,
-        "the braces of the pattern stand for more than %d names%s",
+        "in the path or URL, the braces of the pattern stand for more than %d names%s",
         Math.min(limit, MAX_ALTERNATIVES),
         limit < MAX_ALTERNATIVES
             ? "; " + FileKeys.GLOB_EXPANSION_MAX_ELEMENTS + " allows more"

@@ -37,7 +37,8 @@ final class SourceAccess {
       throw new EngineException(
           ErrorCode.DATABASE_ACCESS_DENIED,
           "clients may not access the server's files, since its configuration has no"
-              + " user_files_path; send and receive rows in the request");
+              + " user_files_path; send and receive rows in the request itself, or ask the"
+              + " administrator to set user_files_path");
     }
     if (context.client().isPresent()
         && context.scope().within().isEmpty()
@@ -60,7 +61,7 @@ final class SourceAccess {
     if (limits.filter(some -> !some.allowsHost(host, port(address))).isPresent()) {
       throw EngineException.of(
           ErrorCode.UNACCEPTABLE_URL,
-          "clients of this server may not connect to %s:%d; list it in remote_url_allow_hosts",
+          "clients of this server may not connect to %s:%d; list it in remote_url_allow_hosts in the server's configuration",
           host,
           port(address));
     }

@@ -84,7 +84,7 @@ final class UnionSchema {
         if (strict) {
           throw new EngineException(
               ErrorCode.TYPE_MISMATCH,
-              "column %s is %s in %s, and %s in the files before it; give a structure"
+              "column %s is %s in %s, and %s in the files before it; give a structure with the type that the column should have"
                   .formatted(names.get(i), type.text(), file.name(), column.type.text()),
               e);
         }

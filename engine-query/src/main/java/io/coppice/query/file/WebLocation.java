@@ -129,7 +129,7 @@ final class WebLocation implements FileLocation {
         && address.getRawPath().toUpperCase(Locale.ROOT).contains("%2F")) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "url: %s = 1 is not supported for a path with %%2F; write a slash, or set it to 0",
+          "url: %s = 1 is not supported for a path with %%2F; write a slash instead, or set that setting to 0",
           FileKeys.ENABLE_URL_ENCODING);
     }
     return address;
@@ -174,7 +174,7 @@ final class WebLocation implements FileLocation {
         throw new EngineException(
             ErrorCode.BAD_ARGUMENTS,
             "url: a header has a line break or another bad character, or is one that the client"
-                + " sets itself, such as Host");
+                + " sets itself, such as Host; correct or remove that header");
       }
     }
     range.ifPresent(bytes -> request.setHeader("Range", "bytes=" + bytes));
@@ -243,7 +243,7 @@ final class WebLocation implements FileLocation {
     response.close();
     return EngineException.of(
         ErrorCode.RECEIVED_ERROR_FROM_REMOTE_IO_SERVER,
-        "can't read %s: the server answered with HTTP status %d",
+        "can't read %s: the server answered with HTTP status %d; check the URL and the credentials, or try again later if the status is 429 or 5xx",
         shown(address),
         response.status());
   }

@@ -128,7 +128,7 @@ final class WebResponse extends BufferedParts {
       if (!timeout.isZero() && waitedMillis >= timeout.toMillis()) {
         throw EngineException.of(
             ErrorCode.SOCKET_TIMEOUT,
-            "can't read %s: the server sent nothing for %s, %d ms; try again, or raise that setting",
+            "can't read %s: the server sent nothing for as long as %s allows, %d ms; try again, or raise that setting",
             name,
             ServerKeys.HTTP_RECEIVE_TIMEOUT,
             timeout.toMillis());
@@ -162,7 +162,7 @@ final class WebResponse extends BufferedParts {
       Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
       throw EngineException.of(
           ErrorCode.NETWORK_ERROR,
-          "can't read %s: %s",
+          "can't read %s: %s; check the URL and that the web server is reachable, and try again",
           name,
           cause instanceof ConnectException ? "no connection" : cause);
     }

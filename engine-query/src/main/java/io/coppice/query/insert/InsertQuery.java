@@ -259,7 +259,7 @@ public final class InsertQuery {
           ErrorCode.TYPE_MISMATCH,
           "the column types that are inferred from the files have changed in this"
               + " release, and the target table fits neither set of rules: its column %s needs"
-              + " the new ones, and its column %s the former ones; give the table function a"
+              + " the new types, and its column %s the former types; give the table function a"
               + " structure, or choose the rules with %s = 0 or 1",
           needing.get(),
           keeping.get(),

@@ -562,7 +562,7 @@ public final class Inserts {
         } catch (EOFException | ZipException e) {
           throw new EngineException(
               ErrorCode.CANNOT_READ_ALL_DATA,
-              "%s is cut or damaged, and nothing of it was inserted: %s"
+              "%s is cut or damaged, and nothing of it was inserted: %s; get the file again from its source"
                   .formatted(file, e.getMessage()),
               e);
         }

@@ -134,7 +134,7 @@ public record JoinCondition(
       if (closest.size() != 1 || !ofLeft) {
         throw new EngineException(
             ErrorCode.INVALID_JOIN_ON_EXPRESSION,
-            "ASOF JOIN: its sides must be compared by equalities and exactly one of <, <=, > and >=");
+            "ASOF JOIN: its sides must be compared by equalities and exactly one of <, <=, > and >=, as in ON a.id = b.id AND a.time >= b.time");
       }
       if (keys.isEmpty()) {
         throw new EngineException(

@@ -45,6 +45,6 @@ public interface Relation {
   default Source merged(Optional<Expression> before) {
     throw EngineException.of(
         ErrorCode.ILLEGAL_FINAL,
-        "FINAL needs a table whose engine combines rows, such as ReplacingMergeTree; leave it out");
+        "FINAL needs a table whose engine combines rows, such as ReplacingMergeTree; leave FINAL out");
   }
 }

@@ -124,7 +124,7 @@ public final class ImpliedClauses {
             () ->
                 EngineException.of(
                     ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
-                    "column %s needs NOT NULL, or a type that can be Nullable, because %s = 1",
+                    "column %s needs NOT NULL, or a type that can be Nullable, because %s = 1 makes every other column Nullable",
                     column.name(),
                     ChangeKeys.DATA_TYPE_DEFAULT_NULLABLE));
   }

@@ -145,7 +145,7 @@ public final class MutationResolver {
       throw new EngineException(
           ErrorCode.BAD_ARGUMENTS,
           "a subquery with read_overflow_mode = 'break' can return incomplete results, and"
-              + " the mutation would change the wrong rows; use 'throw'");
+              + " the mutation would change the wrong rows; set read_overflow_mode = 'throw'");
     }
     return resolved;
   }

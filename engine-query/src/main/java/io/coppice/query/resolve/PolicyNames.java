@@ -77,7 +77,7 @@ final class PolicyNames extends TableRewriter {
       if (context.find(name.in(other)).isPresent()) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
-            "a table in the policy's condition may mean %s or %s; write its database before it",
+            "a table in the row policy's condition may mean %s or %s; write its database before it",
             name.in(context.database()).text(),
             name.in(other).text());
       }

@@ -48,7 +48,7 @@ public final class ReplicationSettings {
     if (way.equals("force_enable") && !stable) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "%s = 'force_enable' needs a query with ORDER BY ALL, or an insert_deduplication_token",
+          "%s = 'force_enable' needs a query with ORDER BY ALL, or an insert_deduplication_token, so that a retry can be recognized; add one of the two",
           InsertKeys.DEDUPLICATE_INSERT_SELECT);
     }
     if (QueryKeys.STANDARD_SQL.in(settings) && way.equals("enable_when_possible")) {

@@ -130,7 +130,7 @@ final class AddressPattern {
     if (count > most) {
       throw new EngineException(
           ErrorCode.BAD_ARGUMENTS,
-          "the pattern stands for more addresses than table_function_remote_max_addresses allows");
+          "the address pattern stands for more addresses than table_function_remote_max_addresses allows; narrow the pattern, or raise that setting");
     }
   }
 

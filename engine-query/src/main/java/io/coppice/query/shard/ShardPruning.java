@@ -104,8 +104,10 @@ public final class ShardPruning {
     if (used.isEmpty() && forced > (table.shardingKey().isPresent() ? 0 : 1)) {
       throw new EngineException(
           ErrorCode.UNABLE_TO_SKIP_UNUSED_SHARDS,
-          "force_optimize_skip_unused_shards needs optimize_skip_unused_shards = 1, a deterministic"
-              + " sharding key, and a filter that compares each of its columns with constants");
+          "the query cannot skip shards: force_optimize_skip_unused_shards needs"
+              + " optimize_skip_unused_shards = 1, a deterministic sharding key, and a filter"
+              + " that compares each column of that key with constants; add what is missing, or"
+              + " set force_optimize_skip_unused_shards = 0");
     }
     return used.orElseGet(table::shardNumbers);
   }

@@ -246,8 +246,8 @@ public final class ShardRows implements Rows {
     if (fields.size() < columns.size()) {
       throw EngineException.of(
           ErrorCode.INCOMPATIBLE_COLUMNS,
-          "the shard sent %d columns, expected %d; give its table the columns of the"
-              + " Distributed table",
+          "the shard sent %d columns, expected %d; give the shard's local table the columns"
+              + " of the Distributed table",
           fields.size(),
           columns.size());
     }

@@ -214,8 +214,9 @@ public final class ShippedSets implements AutoCloseable {
     if (mode.equals("deny")) {
       throw EngineException.of(
           ErrorCode.DISTRIBUTED_IN_JOIN_SUBQUERY_DENIED,
-          "every shard would query the Distributed table %s again; write GLOBAL IN or"
-              + " GLOBAL JOIN, name the shards' local table, or set distributed_product_mode",
+          "every shard would query the Distributed table %s again, because it is inside IN"
+              + " or JOIN; write GLOBAL IN or GLOBAL JOIN, name the shards' local table, or set"
+              + " distributed_product_mode = 'global'",
           full.text());
     }
     needsThisServer |= mode.equals("global");

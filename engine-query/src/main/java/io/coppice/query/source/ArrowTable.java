@@ -162,8 +162,8 @@ public final class ArrowTable implements ProgramTable {
       if (first && opened.getAndSet(true)) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
-            "the table %s is an ArrowReader, which has been read already; copy it into a temporary"
-                + " table to read it twice",
+            "the table %s is an ArrowReader, which has been read already and can be read"
+                + " only once; copy it into a temporary table to read it twice",
             name);
       }
       try {

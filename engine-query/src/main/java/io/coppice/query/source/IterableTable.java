@@ -102,7 +102,7 @@ public final class IterableTable<T> implements ProgramTable {
       if (column.expression().isPresent()) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
-            "the column %s of a Java table cannot have an expression",
+            "the column %s of a Java table cannot have an expression, such as a DEFAULT; give only its name and type in the structure",
             column.name());
       }
       columns.add(new OutputColumn(column.name(), column.type()));

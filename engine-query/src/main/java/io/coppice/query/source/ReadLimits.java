@@ -85,7 +85,7 @@ final class ReadLimits {
   private static EngineException unused(String what, String table, SettingKey<?> setting) {
     return EngineException.of(
         ErrorCode.INDEX_NOT_USED,
-        "the query does not use %s of %s, which %s requires; add a condition on it",
+        "the query does not use %s of %s, which %s requires; add a WHERE condition on its columns, or leave that setting out",
         what,
         table,
         setting);

@@ -82,7 +82,7 @@ public interface StoredTable {
                               < mutation.numbers().getOrDefault(part.partition(), ofAll))) {
         throw EngineException.of(
             ErrorCode.NOT_IMPLEMENTED,
-            "%s = 1: the unfinished mutation %s of table %s cannot be applied while reading; wait for it, as mutations_sync = 1 does",
+            "%s = 1: the unfinished mutation %s of table %s cannot be applied while reading; wait until system.mutations shows it as done, or turn that setting off to read the rows as they are now",
             QueryKeys.APPLY_MUTATIONS_ON_FLY,
             mutation.id(),
             table.name().text());

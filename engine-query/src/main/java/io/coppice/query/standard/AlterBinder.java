@@ -140,8 +140,9 @@ final class AlterBinder {
               && (checks || !types.get(name).equals(types.get(names.get(name))))) {
             throw EngineException.of(
                 ErrorCode.NOT_IMPLEMENTED,
-                "with standard_sql, an ALTER cannot compute with %s after it gives this name to"
-                    + " another column; use two statements, or set %s = 1 to accept wrong values",
+                "with standard_sql, an ALTER cannot use the name %s in an expression after"
+                    + " it gives this name to another column; use two statements, or set %s = 1"
+                    + " to accept wrong values",
                 name,
                 ChangeKeys.COPPICE_ALLOW_VALUE_LOSS);
           }

@@ -79,10 +79,9 @@ public final class ReadTypes {
         if (basis.contains(name) && !basis.contains(name + type(column))) {
           throw EngineException.of(
               ErrorCode.INCOMPATIBLE_COLUMNS,
-              "a column that the statement reads has one type on this server, and another on"
+              "column %s of table %s has one type on this server, and another on"
                   + " the initiator, where the statement was checked; send the statement to this"
-                  + " server instead, or set %s = 1 to accept wrong values",
-              ChangeKeys.COPPICE_ALLOW_VALUE_LOSS);
+                  + " server instead, or set %s = 1 to accept wrong values", column.name(), table.name().text(), ChangeKeys.COPPICE_ALLOW_VALUE_LOSS);
         }
       }
     }

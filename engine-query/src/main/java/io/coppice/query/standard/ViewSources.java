@@ -99,8 +99,8 @@ public final class ViewSources {
         throw EngineException.of(
             ErrorCode.NOT_IMPLEMENTED,
             "the type change is refused: view %s uses column %s and keeps its old type, so"
-                + " it would truncate the values; drop the view, change the type, and create the"
-                + " view again",
+                + " the view would truncate the values; drop the view, change the type, and"
+                + " create the view again",
             view.text(),
             column);
       }

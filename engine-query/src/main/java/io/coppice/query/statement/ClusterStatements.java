@@ -130,7 +130,7 @@ final class ClusterStatements {
       throw new EngineException(
           ErrorCode.BAD_ARGUMENTS,
           "ON CLUSTER with distributed_ddl_entry_format_version = 1 cannot pass on the"
-              + " user's limits; set a later version");
+              + " user's limits; set a later version of that format, such as the default 5");
     }
     if (settings.containsKey(Settings.MAX_EXECUTION_TIME)) {
       forwarded.put(Settings.MAX_EXECUTION_TIME, settings.get(Settings.MAX_EXECUTION_TIME));
@@ -154,7 +154,8 @@ final class ClusterStatements {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
             "ON CLUSTER with distributed_ddl_entry_format_version = 1 cannot pass on the"
-                + " setting %s, which may change the rows of this statement; set a later version",
+                + " setting %s, which may change the rows of this statement; set a later version"
+                + " of that format, such as the default 5",
             key);
       }
     }
@@ -220,7 +221,8 @@ final class ClusterStatements {
       throw new EngineException(
           ErrorCode.BAD_ARGUMENTS,
           "ON CLUSTER with distributed_ddl_entry_format_version = 1 cannot pass on"
-              + " session_timezone; set a later version, or name the zone in the expressions");
+              + " session_timezone; set a later version of that format, such as the default 5, or"
+              + " name the zone in the expressions");
     }
     return node.submit(
         new DdlEntry(
@@ -273,8 +275,10 @@ final class ClusterStatements {
         && create.engine().filter(ExistingUuids::pathHasUuid).isPresent()) {
       throw new EngineException(
           ErrorCode.BAD_ARGUMENTS,
-          "below distributed_ddl_entry_format_version = 3 each host picks its own UUID, so the"
-              + " replicas would not find each other; give a path without {uuid}");
+          "the table's ZooKeeper path has the macro {uuid}, but below"
+              + " distributed_ddl_entry_format_version = 3 each host picks its own UUID, so the"
+              + " replicas would not find each other; give a path without {uuid}, or raise that"
+              + " setting to 3 or more");
     }
     if (version < 3) {
       return create;
@@ -321,7 +325,7 @@ final class ClusterStatements {
         || (onePath && cluster.shards().size() > 1)) {
       throw new EngineException(
           ErrorCode.SUPPORT_IS_DISABLED,
-          "AS SELECT and POPULATE are not supported for a replicated table ON CLUSTER, because each replica would add the rows; create it empty and use INSERT SELECT, or set coppice_allow_fill_on_each_replica = 1");
+          "AS SELECT and POPULATE are not supported for a replicated table ON CLUSTER, because each replica would add the rows; create it empty and use INSERT SELECT, or set coppice_allow_fill_on_each_replica = 1, which can double the rows");
     }
   }
 

@@ -54,7 +54,7 @@ public final class EntrySettings {
                 ErrorCode.NOT_IMPLEMENTED,
                 "setting %s is not supported in a DDL statement that a ClickHouse server has"
                     + " queued; run the statement there with the setting at its default, and write"
-                    + " what you need into the definition itself",
+                    + " the setting's effect into the CREATE or ALTER statement itself",
                 name);
           }
           if (!OF_USERS.contains(name)

@@ -101,7 +101,7 @@ final class ExistingUuids {
     if (distinct.size() > 1 && found.size() < hosts && create.engine().isPresent()) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "table %s has the UUIDs %s on the hosts of cluster %s; create it on each new host with the UUID that the other replicas of its shard have",
+          "table %s has the UUIDs %s on the hosts of cluster %s, so ON CLUSTER cannot choose one for the hosts that lack the table; create it on each new host with the UUID that the other replicas of its shard have",
           create.name().text(),
           distinct,
           cluster.name());

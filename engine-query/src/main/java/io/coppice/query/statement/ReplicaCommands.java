@@ -133,7 +133,7 @@ final class ReplicaCommands {
     if (!wasThere) {
       throw EngineException.of(
           ErrorCode.TABLE_WAS_NOT_DROPPED,
-          "%s: there is no such replica; system.replicas names them",
+          "%s: there is no such replica; system.replicas names the replicas of each table",
           drop.text());
     }
   }

@@ -82,7 +82,8 @@ final class RollUpRules {
             ErrorCode.BAD_TTL_EXPRESSION,
             "TTL GROUP BY: %1$s = %2$s would change each time that a merge aggregates its"
                 + " own results. Aggregate the column itself, as in %1$s = sum(%1$s); to count"
-                + " rows, give it DEFAULT 1. With %3$s = 1 the rule is kept, and its values drift",
+                + " rows, give that column DEFAULT 1 and sum it. With %3$s = 1 the rule is kept,"
+                + " and its values drift",
             set.column(),
             set.expression().text(),
             ChangeKeys.ALLOW_SUSPICIOUS_TTL_EXPRESSIONS);

@@ -187,7 +187,7 @@ final class Safeguards {
           && !ChangeKeys.ALLOW_SUSPICIOUS_TTL_EXPRESSIONS.in(context.settings())) {
         throw EngineException.of(
             ErrorCode.BAD_TTL_EXPRESSION,
-            "TTL %s: the table uses %s, and has no such %s. To keep the rule for other replicas, though it moves nothing here, add IF EXISTS or set %s = 1",
+            "TTL %s: the table uses %s, and has no such %s. Name one that system.storage_policies lists for the table's policy. To keep the rule for other replicas, though it moves nothing here, add IF EXISTS or set %s = 1",
             rule.text(),
             Disks.describe(policy.get()),
             move.volume() ? "volume" : "disk",

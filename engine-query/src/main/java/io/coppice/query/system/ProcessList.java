@@ -409,7 +409,7 @@ public final class ProcessList {
     if (running.putIfAbsent(origin.id(), statement) != null) {
       throw EngineException.of(
           ErrorCode.QUERY_WITH_SAME_ID_IS_ALREADY_RUNNING,
-          "query %s is running; wait for it, choose another query_id, or stop it with KILL QUERY",
+          "query %s is running already, so its query_id is taken; wait for it, choose another query_id, or stop the running query with KILL QUERY",
           origin.id());
     }
     cancellation.recordIn(Optional.of(new StatementUsage(origin.id())));

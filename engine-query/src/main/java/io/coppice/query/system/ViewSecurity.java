@@ -78,7 +78,7 @@ public record ViewSecurity(String kind, Optional<String> definer) {
     if (view.materialized() && !name.equals("default") && control.inUse()) {
       throw EngineException.of(
           ErrorCode.ACCESS_DENIED,
-          "the definer %s of view %s does not exist; create that user",
+          "the definer %s of view %s does not exist, and the view runs with that user's privileges; create that user",
           name,
           table.name().text());
     }

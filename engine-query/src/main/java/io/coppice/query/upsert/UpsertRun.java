@@ -139,7 +139,7 @@ public final class UpsertRun implements Closeable {
     if (fresh.length < rows.length && plan.changesOnce()) {
       throw EngineException.of(
           ErrorCode.INCORRECT_RESULT_OF_SCALAR_SUBQUERY,
-          "MERGE INTO %s: several rows of the source would change one row of the table; keep one of them, or make ON stricter",
+          "MERGE INTO %s: several rows of the source would change one row of the table; remove the duplicates from the source, or make ON stricter",
           plan.table().text());
     }
     return Arrays.stream(fresh).map(place -> rows[place]).toArray();

@@ -146,7 +146,7 @@ public final class PartReceiver {
       throw EngineException.of(
           ErrorCode.INCORRECT_FILE_NAME,
           "a replica sent a file named '%s', which is not inside a part, so the fetch was"
-              + " refused; check that replica",
+              + " refused; check that replica, and that its address leads to the right server",
           file.name());
     }
     if (received.containsKey(file.name()) || received.size() == MAX_FILES) {

@@ -135,8 +135,8 @@ public final class Downloads {
         replica.registry().deleteTemporary(directory);
         throw replica.error(
             ErrorCode.CHECKSUM_DOESNT_MATCH,
-            "the fetched part %s has other checksums than %s has announced; run CHECK TABLE"
-                + " on that replica",
+            "the fetched part %s has other checksums than replica %s has announced; run"
+                + " CHECK TABLE on that replica",
             part,
             source);
       }

@@ -304,8 +304,8 @@ final class FetchExecutor {
 
         throw replica.error(
             ErrorCode.PART_IS_TEMPORARILY_LOCKED,
-            "part %s is available only within %s, on which another queue entry is working;"
-                + " the fetch is retried",
+            "part %s is available only within the larger part %s, on which another entry of"
+                + " the replication queue is working; the fetch is retried automatically",
             part,
             found);
       }

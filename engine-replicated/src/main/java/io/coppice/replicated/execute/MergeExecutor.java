@@ -83,7 +83,7 @@ final class MergeExecutor {
       askForSources(entry);
       throw replica.error(
           ErrorCode.NO_REPLICA_HAS_PART,
-          "part %s is not produced here, because %s, and no active replica has it yet",
+          "part %s is not produced here, because %s, and no active replica has it yet; this is retried automatically",
           result,
           against.get());
     }

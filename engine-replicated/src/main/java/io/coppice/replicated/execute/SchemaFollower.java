@@ -242,7 +242,7 @@ public final class SchemaFollower {
               List.of(new Alter.ClearElement(element, name, true, Optional.empty())))) {
         throw replica.error(
             ErrorCode.PART_IS_TEMPORARILY_LOCKED,
-            "part %s is being read, so it cannot be cleared yet; this is retried",
+            "part %s is being read, so it cannot be cleared yet by CLEAR COLUMN or CLEAR INDEX; this is retried automatically",
             part.name());
       }
     }

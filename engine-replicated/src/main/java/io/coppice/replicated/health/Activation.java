@@ -122,7 +122,7 @@ public final class Activation {
     if (result instanceof Refused refused && refused.reason() == Reason.NODE_EXISTS) {
       throw replica.error(
           ErrorCode.REPLICA_IS_ALREADY_ACTIVE,
-          "another process is active under this replica name; give each replica its own name");
+          "another process is active under this replica name; if that process should not be running, stop it. Otherwise give each replica its own name");
     }
     Znodes.committed(ops, result);
     return host.version() + 1;

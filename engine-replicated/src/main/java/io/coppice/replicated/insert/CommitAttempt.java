@@ -263,9 +263,9 @@ final class CommitAttempt implements AutoCloseable {
           .replica()
           .error(
               ErrorCode.LIMIT_EXCEEDED,
-              "the %d parts and their deduplication ids need %d bytes, and do not fit into"
-                  + " one ZooKeeper transaction of %s bytes; send fewer partitions or inserts at"
-                  + " once",
+              "the insert's %d parts and their deduplication ids need %d bytes, and do not"
+                  + " fit into one ZooKeeper transaction of %s bytes; send fewer partitions or"
+                  + " inserts at once",
               attempts.stream().mapToInt(one -> one.placed.size()).sum(),
               sizeBytes,
               first.session().requestLimitBytes());

@@ -310,11 +310,11 @@ public final class DedupIds {
             ErrorCode.LIMIT_EXCEEDED,
             "can't remove rows of partition %s: while a replica runs ClickHouse or an"
                 + " earlier release, their %d deduplication ids must be removed in one ZooKeeper"
-                + " transaction, and they do not fit. Try again when they have left the"
+                + " transaction, and they do not fit. Try again when the ids have left the"
                 + " deduplication window; with a ClickHouse replica, that may need newer inserts"
-                + " into other partitions. With %s = 1 the ids are removed in steps; if the"
-                + " statement then fails, repeat it before any insert is retried, or that"
-                + " insert's rows count twice",
+                + " into other partitions. With %s = 1 the ids are removed in steps. If the"
+                + " statement then fails, repeat the statement before any insert is retried,"
+                + " because a retried insert's rows would count twice",
             range.partition(),
             found.changes().size(),
             ChangeKeys.COPPICE_ALLOW_ROW_LOSS);

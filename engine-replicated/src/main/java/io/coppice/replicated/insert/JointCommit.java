@@ -223,7 +223,7 @@ public final class JointCommit {
     if (!own.isShown() && !tables.get(0).await(own::isShown)) {
       throw first.error(
           ErrorCode.TIMEOUT_EXCEEDED,
-          "the transaction is committed, but its rows are not yet visible on this server");
+          "the transaction is committed, but its rows are not yet visible on this server; do not run it again. SYSTEM SYNC REPLICA waits until the rows are visible");
     }
   }
 

@@ -123,7 +123,7 @@ final class QuorumWait {
     if (active < required) {
       throw replica.error(
           ErrorCode.TOO_FEW_LIVE_REPLICAS,
-          "%d of %d replicas are active, the quorum is %d; start others or lower insert_quorum",
+          "%d of %d replicas are active, the quorum is %d; start more replicas, or lower insert_quorum",
           active,
           peers.size(),
           required);
@@ -131,7 +131,7 @@ final class QuorumWait {
     if (waitsItsTurn() && !tenures.await(replica.news(), left(), this::first)) {
       throw replica.error(
           ErrorCode.UNSATISFIED_QUORUM_FOR_PREVIOUS_WRITE,
-          "an earlier insert has not reached its quorum within %d ms; see system.replication_queue of the other replicas",
+          "an earlier insert has not reached its quorum within %d ms, and this insert has to wait for that; system.replication_queue on the other replicas shows why they are behind",
           asked.quorumTimeout().toMillis());
     }
   }

@@ -295,8 +295,8 @@ public final class Alters {
       throw replica.error(
           ErrorCode.UNFINISHED,
           "a part failed in mutation %s: %s. It is retried; KILL MUTATION WHERE"
-              + " mutation_id = '%s' stops that. If the error remains, its cause is another of"
-              + " the unfinished mutations %s; see system.mutations",
+              + " mutation_id = '%s' stops that. If the error remains after the kill, its cause"
+              + " is another of the unfinished mutations %s; see system.mutations",
           name,
           failed.get().failure().orElseThrow().getMessage(),
           name,

@@ -64,7 +64,7 @@ public record Leader(String name, boolean server, List<Op> fence) {
           .replica()
           .error(
               ErrorCode.NOT_IMPLEMENTED,
-              "can't %s here: replica %s is an old ClickHouse and the only leader; send the statement to it",
+              "can't %s here: replica %s is an old ClickHouse and the only leader; send the statement to that replica",
               what,
               leader.name());
     }

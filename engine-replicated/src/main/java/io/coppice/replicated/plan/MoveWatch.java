@@ -67,7 +67,7 @@ public final class MoveWatch {
         throw watch.replica.error(
             ErrorCode.ABORTED,
             "a partition is moving between shards, and the query could read it twice or not"
-                + " at all; run it again, or set %s = 0 to accept such a result",
+                + " at all; run the query again, or set %s = 0 to accept such a result",
             ClusterKeys.MAX_REPLICA_DELAY_FOR_DISTRIBUTED_QUERIES);
       }
     }

@@ -324,8 +324,8 @@ public final class Partitions {
         replica.progress(), Awaited.DEFAULT.limit(), tenure -> tenure.log().isThrough(awaited))) {
       throw replica.error(
           ErrorCode.TIMEOUT_EXCEEDED,
-          "nothing was attached: this replica has yet to run a DETACH of the partition;"
-              + " run SYSTEM SYNC REPLICA, and repeat the statement");
+          "nothing was attached: this replica has yet to run a DETACH of the partition that"
+              + " is in its replication queue; run SYSTEM SYNC REPLICA, and repeat the statement");
     }
   }
 
@@ -686,7 +686,7 @@ public final class Partitions {
           try (BlockLocks locks = new BlockLocks(tenure)) {
             BlockLocks.Lock lock = locks.take(partition);
             if (session.children(paths.blockNumbers(partition)).size() > 1) {
-              throw unforgettable(partition, "an insert or mutation is running in it");
+              throw unforgettable(partition, "an insert or mutation is running in it; try again when that has finished");
             }
             List<Op> ops = new ArrayList<>();
             ops.add(
@@ -707,7 +707,7 @@ public final class Partitions {
                 && SharedParts.list(tenure).all().stream()
                     .anyMatch(one -> one.part().partition().equals(partition))) {
               throw unforgettable(
-                  partition, "it has detached parts, or objects that are not deleted yet");
+                  partition, "it has detached parts, or objects that are not deleted yet; attach or drop the detached parts, and try again after the bucket's cleanup");
             }
             if (!forced && MovedParts.haveIds(tenure, partition)) {
               throw unforgettable(
