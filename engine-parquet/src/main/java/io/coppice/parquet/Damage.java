@@ -42,7 +42,10 @@ final class Damage {
     String said = e.getMessage() == null ? e.getClass().getSimpleName() : e.getMessage();
     return new EngineException(
         ErrorCode.INCORRECT_DATA,
-        what + " is not a Parquet file, or is damaged: " + said + "; check its format, or get the file again from its source",
+        what
+            + " is not a Parquet file, or is damaged: "
+            + said
+            + "; check its format, or get the file again from its source",
         e);
   }
 

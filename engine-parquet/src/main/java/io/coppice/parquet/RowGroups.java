@@ -58,7 +58,9 @@ final class RowGroups implements ColumnarFile {
     for (Node node : FileSchema.of(footer.getSchema())) {
       if (nodes.put(node.name(), node) != null) {
         throw EngineException.of(
-            ErrorCode.DUPLICATE_COLUMN, "column %s is in the file twice; write the Parquet file again with a different name for each column", node.name());
+            ErrorCode.DUPLICATE_COLUMN,
+            "column %s is in the file twice; write the Parquet file again with a different name for each column",
+            node.name());
       }
     }
     for (int i = 0; i < groupCount(); i++) {

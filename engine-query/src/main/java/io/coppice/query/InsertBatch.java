@@ -53,7 +53,8 @@ public final class InsertBatch {
     this.prepared = prepared;
     if (head.table().isEmpty() || head.infile().isPresent()) {
       throw new EngineException(
-          ErrorCode.NOT_IMPLEMENTED, "VALUES with parameters can only be inserted into a table, not with INTO FUNCTION or FROM INFILE; write the values into the statement instead");
+          ErrorCode.NOT_IMPLEMENTED,
+          "VALUES with parameters can only be inserted into a table, not with INTO FUNCTION or FROM INFILE; write the values into the statement instead");
     }
     boolean standard = prepared.isStandard();
     Storage table =

@@ -200,7 +200,9 @@ final class S3Requests implements AutoCloseable {
   static void checkCancellation() {
     Cancellation.current().check();
     if (Thread.currentThread().isInterrupted()) {
-      throw new EngineException(ErrorCode.QUERY_WAS_CANCELLED, "the thread was interrupted during a request to the object store");
+      throw new EngineException(
+          ErrorCode.QUERY_WAS_CANCELLED,
+          "the thread was interrupted during a request to the object store");
     }
   }
 

@@ -162,7 +162,9 @@ final class Reloads implements Reconfiguration.Source, AutoCloseable {
     } catch (IOException e) {
       throw new EngineException(
           ErrorCode.CANNOT_OPEN_FILE,
-          "can't read the configuration file: " + IoFailures.describe(e) + ". Check the file's path and permissions, and reload again",
+          "can't read the configuration file: "
+              + IoFailures.describe(e)
+              + ". Check the file's path and permissions, and reload again",
           e);
     }
   }

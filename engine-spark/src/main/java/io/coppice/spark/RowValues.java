@@ -87,8 +87,10 @@ final class RowValues {
       ColumnDefinition column = column(field.name(), table);
       if (fields.stream().anyMatch(other -> other.getName().equals(column.name()))) {
         throw EngineException.of(
-            ErrorCode.DUPLICATE_COLUMN, "column %s is written twice: two columns of the DataFrame match it; drop or"
-                + " rename one of them", column.name());
+            ErrorCode.DUPLICATE_COLUMN,
+            "column %s is written twice: two columns of the DataFrame match it; drop or"
+                + " rename one of them",
+            column.name());
       }
       try {
         getters[fields.size()] = getter(field.dataType(), column.type());

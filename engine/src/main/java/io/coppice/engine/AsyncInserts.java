@@ -601,7 +601,9 @@ public final class AsyncInserts {
       }
       throw new EngineException(
           ErrorCode.CANNOT_WRITE_TO_FILE_DESCRIPTOR,
-          "an asynchronous insert failed: " + IoFailures.describe(e.getCause()) + ". Check the disk and its free space before you retry",
+          "an asynchronous insert failed: "
+              + IoFailures.describe(e.getCause())
+              + ". Check the disk and its free space before you retry",
           e.getCause());
     }
   }

@@ -240,7 +240,9 @@ public final class Engine implements AutoCloseable {
     } catch (IOException e) {
       throw new EngineException(
           ErrorCode.CANNOT_STATVFS,
-          "can't measure the free disk space: " + IoFailures.describe(e) + ". Check that the disk of the data directory is mounted and readable",
+          "can't measure the free disk space: "
+              + IoFailures.describe(e)
+              + ". Check that the disk of the data directory is mounted and readable",
           e);
     }
   }

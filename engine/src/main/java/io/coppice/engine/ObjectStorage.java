@@ -284,7 +284,8 @@ public final class ObjectStorage {
     return new EngineException(
         ErrorCode.CANNOT_OPEN_FILE,
         ("can't %s of disk %s: %s. Check the disk's local directory and its bucket, and try"
-            + " again").formatted(what, disk, IoFailures.describe(e)),
+                + " again")
+            .formatted(what, disk, IoFailures.describe(e)),
         e);
   }
 

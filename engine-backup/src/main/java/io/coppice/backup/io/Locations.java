@@ -203,7 +203,9 @@ public record Locations(
         ErrorCode.DATABASE_ACCESS_DENIED,
         "clients may back up to File(…) only below a directory that backups/allowed_path"
             + " lists in the server's configuration, and %s",
-        known.allowedPaths().isEmpty() ? "none is set; add a directory there" : "'" + text + "' is outside them; choose a path below one of those directories");
+        known.allowedPaths().isEmpty()
+            ? "none is set; add a directory there"
+            : "'" + text + "' is outside them; choose a path below one of those directories");
   }
 
   private static Path existingAncestor(Path path) {

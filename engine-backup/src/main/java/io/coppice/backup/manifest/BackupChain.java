@@ -445,11 +445,19 @@ public final class BackupChain implements Closeable {
   /** The verified bytes of a small file. */
   public byte[] bytes(FileInfo file, Copier copier) throws IOException {
     long sizeBytes = file.content().sizeBytes();
-    if (sizeBytes > Math.min(MAX_SMALL_BYTES, Heap.budgetBytes() / 8)) {
+    if (sizeBytes > MAX_SMALL_BYTES) {
       throw EngineException.of(
           ErrorCode.BACKUP_DAMAGED,
           "%s of %s has %d bytes, too many for such a file; the backup is damaged, so"
               + " restore another",
+          file.name(),
+          describe(),
+          sizeBytes);
+    }
+    if (sizeBytes > Heap.budgetBytes() / 8) {
+      throw EngineException.of(
+          ErrorCode.MEMORY_LIMIT_EXCEEDED,
+          "%s of %s has %d bytes, too many to read into this heap; raise -Xmx",
           file.name(),
           describe(),
           sizeBytes);

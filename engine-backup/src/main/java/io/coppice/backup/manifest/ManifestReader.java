@@ -75,7 +75,12 @@ public final class ManifestReader {
       return new ManifestReader(name, wanted, files, allowance).read(in);
     } catch (XMLStreamException | IllegalArgumentException | DateTimeParseException e) {
       throw new EngineException(
-          ErrorCode.BACKUP_DAMAGED, name + " is not a valid backup manifest: " + e.getMessage() + "; copy the backup again, or restore another backup", e);
+          ErrorCode.BACKUP_DAMAGED,
+          name
+              + " is not a valid backup manifest: "
+              + e.getMessage()
+              + "; copy the backup again, or restore another backup",
+          e);
     }
   }
 

@@ -41,7 +41,9 @@ public record RemoteServer(URI url, String user) {
   String send(String route, String statement, Duration timeout) throws IOException {
     if (!Set.of("http", "https").contains(String.valueOf(url.getScheme()))) {
       throw EngineException.of(
-          ErrorCode.BAD_ARGUMENTS, "--url %s is not an HTTP or HTTPS URL; expected one like http://host:8123", url);
+          ErrorCode.BAD_ARGUMENTS,
+          "--url %s is not an HTTP or HTTPS URL; expected one like http://host:8123",
+          url);
     }
     byte[] body = ByteText.bytes(statement);
     String password = Objects.requireNonNullElse(System.getenv("COPPICE_PASSWORD"), "");

@@ -54,7 +54,8 @@ public final class ReplicaOptions {
     for (String macro : macros) {
       int equals = macro.indexOf('=');
       if (equals < 1) {
-        throw EngineException.of(ErrorCode.BAD_ARGUMENTS, "--macro %s is malformed, expected NAME=VALUE", macro);
+        throw EngineException.of(
+            ErrorCode.BAD_ARGUMENTS, "--macro %s is malformed, expected NAME=VALUE", macro);
       }
       all = all.with("macros/" + macro.substring(0, equals), macro.substring(equals + 1));
     }

@@ -111,11 +111,19 @@ final class TarDisk implements Disk, Closeable {
       return new TarDisk(label, channel, "", files, directories);
     } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
       throw new EngineException(
-          ErrorCode.INCORRECT_DATA, label + ": not a tar archive: " + e.getMessage() + "; check the path, or copy or create the archive again", e);
+          ErrorCode.INCORRECT_DATA,
+          label
+              + ": not a tar archive: "
+              + e.getMessage()
+              + "; check the path, or copy or create the archive again",
+          e);
     } catch (IOException e) {
       throw new EngineException(
           ErrorCode.CANNOT_READ_ALL_DATA,
-          label + ": not a tar archive, or truncated or damaged: " + ErrorText.of(e) + "; check the path, or copy or create the archive again",
+          label
+              + ": not a tar archive, or truncated or damaged: "
+              + ErrorText.of(e)
+              + "; check the path, or copy or create the archive again",
           e);
     } finally {
       if (!done) {

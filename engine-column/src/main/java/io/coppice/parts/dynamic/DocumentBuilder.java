@@ -107,6 +107,8 @@ public final class DocumentBuilder {
   private EngineException twice(int entry) {
     byte[] path = Arrays.copyOfRange(bytes.array(), bounds[2 * entry], bounds[2 * entry + 1]);
     return EngineException.of(
-        ErrorCode.INCORRECT_DATA, "a JSON object has the path %s twice; remove or rename one of the two keys", ByteText.of(path));
+        ErrorCode.INCORRECT_DATA,
+        "a JSON object has the path %s twice; remove or rename one of the two keys",
+        ByteText.of(path));
   }
 }

@@ -64,8 +64,10 @@ public final class ValueCopier {
   private void copy(ValueType type, ValueInput in, ByteWriter out, int depth) throws IOException {
     if (depth > MAX_DEPTH) {
       throw EngineException.of(
-          ErrorCode.TOO_DEEP_RECURSION, "a value is nested deeper than %d levels; flatten its arrays, tuples or JSON"
-              + " objects, or store it as a String", MAX_DEPTH);
+          ErrorCode.TOO_DEEP_RECURSION,
+          "a value is nested deeper than %d levels; flatten its arrays, tuples or JSON"
+              + " objects, or store it as a String",
+          MAX_DEPTH);
     }
     switch (type.layout()) {
       case FIXED -> {

@@ -70,8 +70,10 @@ public final class EmbeddedZooKeeper implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new EngineException(
-          ErrorCode.QUERY_WAS_CANCELLED, "the thread was interrupted while the embedded ZooKeeper was starting; start it"
-              + " again", e);
+          ErrorCode.QUERY_WAS_CANCELLED,
+          "the thread was interrupted while the embedded ZooKeeper was starting; start it"
+              + " again",
+          e);
     } finally {
       // ZooKeeper installs a handler that would hide the uncaught exceptions of the whole program.
       Thread.setDefaultUncaughtExceptionHandler(ofHost);

@@ -92,7 +92,8 @@ public final class DdlNode {
     } catch (IllegalArgumentException e) {
       throw new EngineException(
           ErrorCode.INCORRECT_DATA,
-          disk.describe(SERVER_ID) + " is damaged: it holds no UUID; delete the file and restart, which gives this"
+          disk.describe(SERVER_ID)
+              + " is damaged: it holds no UUID; delete the file and restart, which gives this"
               + " server a new UUID",
           e);
     }

@@ -233,7 +233,10 @@ public final class ExactNumbers {
     return new RefusedValue(
         ErrorCode.CANNOT_PARSE_TEXT,
         row,
-        "'" + text.substring(0, Math.min(text.length(), 60)) + "' is not a number of type " + to.text());
+        "'"
+            + text.substring(0, Math.min(text.length(), 60))
+            + "' is not a number of type "
+            + to.text());
   }
 
   /** The integer that the target type stores for a value. */

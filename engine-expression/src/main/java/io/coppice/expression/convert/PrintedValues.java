@@ -116,8 +116,11 @@ public final class PrintedValues {
       long number = numbers[row];
       if (number < least || number > most || names[(int) number - least] == null) {
         throw EngineException.of(
-            ErrorCode.BAD_ARGUMENTS, "%d is not an element of %s, so it has no name to print; cast the value to an"
-                + " integer", number, type.text());
+            ErrorCode.BAD_ARGUMENTS,
+            "%d is not an element of %s, so it has no name to print; cast the value to an"
+                + " integer",
+            number,
+            type.text());
       }
       out.append(names[(int) number - least], 0);
     };

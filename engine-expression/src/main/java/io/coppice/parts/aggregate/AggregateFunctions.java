@@ -387,8 +387,11 @@ public final class AggregateFunctions {
     DataType key = map.key().withoutLowCardinality();
     if (!KeyedCounters.takes(key)) {
       throw EngineException.of(
-          ErrorCode.NOT_IMPLEMENTED, "%s: keys of type %s are not supported; convert the map's keys to String or to an"
-              + " integer type", name, key.text());
+          ErrorCode.NOT_IMPLEMENTED,
+          "%s: keys of type %s are not supported; convert the map's keys to String or to an"
+              + " integer type",
+          name,
+          key.text());
     }
     Resolved of = resolve(without(name, "Map"), parameters, List.of(map.value()), states);
     return new Resolved(

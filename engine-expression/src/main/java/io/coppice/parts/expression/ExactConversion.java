@@ -234,8 +234,11 @@ public final class ExactConversion {
       int start = Memory.getInt(offsets + 4L * row);
       int size = Memory.getInt(offsets + 4L * row + 4) - start;
       if (start < 0 || size < 0 || size > capacity - start) {
-        throw new RefusedValue(ErrorCode.INCORRECT_DATA, row, "the value's offsets point outside the data of its Arrow vector; check the code that"
-            + " fills the vector");
+        throw new RefusedValue(
+            ErrorCode.INCORRECT_DATA,
+            row,
+            "the value's offsets point outside the data of its Arrow vector; check the code that"
+                + " fills the vector");
       }
       bytes = bytes.length < size ? Heap.bytes(size + Math.min(size, 1 << 20)) : bytes;
       Memory.copy(data + start, bytes, 0, size);

@@ -222,7 +222,10 @@ public final class TableReferences {
     if (Parser.statement(text) instanceof Query query) {
       return query.body();
     }
-    throw EngineException.of(ErrorCode.INCORRECT_QUERY, "the source query of a dictionary: expected a SELECT, found %s", text);
+    throw EngineException.of(
+        ErrorCode.INCORRECT_QUERY,
+        "the source query of a dictionary: expected a SELECT, found %s",
+        text);
   }
 
   private TableName renamed(TableName written) {

@@ -145,7 +145,8 @@ public final class Template {
       if (insert.formatName() != null && !values) {
         if (tokens.subList(0, stream.index()).stream().anyMatch(t -> t instanceof Placeholder)) {
           throw EngineException.of(
-              ErrorCode.NOT_IMPLEMENTED, "INSERT … FORMAT takes no parameters; use VALUES, or write the parameters' values into the statement");
+              ErrorCode.NOT_IMPLEMENTED,
+              "INSERT … FORMAT takes no parameters; use VALUES, or write the parameters' values into the statement");
         }
         return null;
       }

@@ -232,7 +232,9 @@ final class TypeParser {
     expect(')');
     if (key.nullable()) {
       throw EngineException.of(
-          ErrorCode.BAD_ARGUMENTS, "Map cannot have a key of type %s; use a key type that is not Nullable", key.text());
+          ErrorCode.BAD_ARGUMENTS,
+          "Map cannot have a key of type %s; use a key type that is not Nullable",
+          key.text());
     }
     return new MapType(key, value);
   }
@@ -243,7 +245,9 @@ final class TypeParser {
       throw EngineException.of(ErrorCode.EMPTY_DATA_PASSED, "Nested needs at least one element");
     }
     if (elements.get(0).name().isEmpty()) {
-      throw EngineException.of(ErrorCode.BAD_ARGUMENTS, "Nested needs elements with names, as in Nested(id UInt32, name String)");
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS,
+          "Nested needs elements with names, as in Nested(id UInt32, name String)");
     }
     return new NestedType(elements);
   }
@@ -412,7 +416,8 @@ final class TypeParser {
     }
     if (peek() == '\'') {
       throw EngineException.of(
-          ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT, "DateTime64 takes its scale first, then the zone, as in DateTime64(3, 'UTC')");
+          ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
+          "DateTime64 takes its scale first, then the zone, as in DateTime64(3, 'UTC')");
     }
     int scale = scale("DateTime64", number());
     Optional<String> zone = accept(',') ? Optional.of(zone(zoneName())) : Optional.empty();

@@ -110,7 +110,8 @@ final class ProjectionCompiler {
           "the projection neither aggregates nor has a column in ORDER BY; add GROUP BY, or ORDER BY with a column");
     }
     if (Set.copyOf(key).size() < key.size()) {
-      throw EngineException.of(ErrorCode.BAD_ARGUMENTS, "ORDER BY has an element twice; remove one of the two");
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS, "ORDER BY has an element twice; remove one of the two");
     }
     query.items().forEach(compiler::compile);
     key.forEach(this::key);

@@ -88,7 +88,9 @@ public abstract class LeafParser {
           DYNAMIC,
           JSON ->
           throw EngineException.of(
-              ErrorCode.NOT_IMPLEMENTED, "values of type %s cannot be read from text; leave the column out, or give it another type", type.text());
+              ErrorCode.NOT_IMPLEMENTED,
+              "values of type %s cannot be read from text; leave the column out, or give it another type",
+              type.text());
     };
   }
 

@@ -93,7 +93,10 @@ final class LiteralShape {
 
   void addMember(String name, LiteralShape value) {
     if (members.put(name, value) != null) {
-      throw EngineException.of(ErrorCode.INCORRECT_DATA, "the name '%s' appears twice in one object of the input; remove one of the two", name);
+      throw EngineException.of(
+          ErrorCode.INCORRECT_DATA,
+          "the name '%s' appears twice in one object of the input; remove one of the two",
+          name);
     }
   }
 

@@ -34,12 +34,11 @@ final class ArrowFrames extends InputStream {
     this.in = in;
   }
 
-  private static EngineException absurd(String what, long found, long most) {
+  private static EngineException absurd(String claim, long most) {
     return EngineException.of(
         ErrorCode.INCORRECT_DATA,
-        "not an Arrow stream: a message claims %s of %s bytes, but the limit is %s; check that the input is in the Arrow format, and is not damaged",
-        what,
-        found,
+        "not an Arrow stream: a message claims %s, but the limit is %s; check that the input is in the Arrow format, and is not damaged",
+        claim,
         most);
   }
 
@@ -56,7 +55,7 @@ final class ArrowFrames extends InputStream {
     boolean marked = words.getInt(0) == -1; // before 0.15 there was no mark
     int length = marked ? words.getInt(4) : words.getInt(0);
     if (length < 0 || length > MAX_METADATA_BYTES) {
-      throw absurd("metadata", length, MAX_METADATA_BYTES);
+      throw absurd("metadata of " + length + " bytes", MAX_METADATA_BYTES);
     }
     int already = marked ? 0 : Math.min(4, length);
     byte[] metadata = in.readNBytes(length - already);
@@ -73,7 +72,7 @@ final class ArrowFrames extends InputStream {
             ByteBuffer.wrap(head, marked ? 8 : 4, length).slice().order(ByteOrder.LITTLE_ENDIAN));
     bodyLeft = message.bodyLength();
     if (bodyLeft < 0 || bodyLeft > Integer.MAX_VALUE) {
-      throw absurd("a body", bodyLeft, Integer.MAX_VALUE);
+      throw absurd("a body of " + bodyLeft + " bytes", Integer.MAX_VALUE);
     }
     if (message.headerType() == MessageHeader.RecordBatch) {
       checkRows((RecordBatch) message.header(new RecordBatch()), bodyLeft);
@@ -86,12 +85,12 @@ final class ArrowFrames extends InputStream {
   private static void checkRows(RecordBatch batch, long bodyBytes) {
     long most = Math.max(MANY_ROWS, MAX_ROWS_PER_BYTE * bodyBytes);
     if (batch.length() < 0 || batch.length() > most) {
-      throw absurd("rows:", batch.length(), most);
+      throw absurd(batch.length() + " rows", most);
     }
     for (int i = 0; i < batch.nodesLength(); i++) {
       long rows = batch.nodes(i).length();
       if (rows < 0 || rows > most) {
-        throw absurd("rows:", rows, most);
+        throw absurd(rows + " rows", most);
       }
     }
   }

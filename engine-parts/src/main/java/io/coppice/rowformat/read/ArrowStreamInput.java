@@ -119,13 +119,18 @@ public final class ArrowStreamInput implements BatchReader {
     } catch (IOException e) {
       throw new EngineException(
           ErrorCode.CANNOT_READ_ALL_DATA,
-          name + ": the Arrow stream is truncated: " + e.getMessage() + "; get the data again from its source",
+          name
+              + ": the Arrow stream is truncated: "
+              + e.getMessage()
+              + "; get the data again from its source",
           e);
     } catch (RuntimeException e) {
       // Flatbuffers throws anything for bytes that are no message.
       String reason = e.getMessage() == null ? "a message is malformed" : e.getMessage();
       throw new EngineException(
-          ErrorCode.INCORRECT_DATA, name + ": not an Arrow stream: " + reason + "; check the format of the input", e);
+          ErrorCode.INCORRECT_DATA,
+          name + ": not an Arrow stream: " + reason + "; check the format of the input",
+          e);
     }
   }
 

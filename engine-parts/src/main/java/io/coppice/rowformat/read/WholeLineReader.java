@@ -30,7 +30,9 @@ public final class WholeLineReader extends RowReader {
   boolean findRow() throws IOException {
     if (columns.size() != 1 || columns.get(0).type().bare() != PlainType.STRING) {
       throw EngineException.of(
-          ErrorCode.INCORRECT_QUERY, "%s: LineAsString needs one column of the type String; name exactly one such column in the INSERT or in the structure", name);
+          ErrorCode.INCORRECT_QUERY,
+          "%s: LineAsString needs one column of the type String; name exactly one such column in the INSERT or in the structure",
+          name);
     }
     return input.available(0);
   }

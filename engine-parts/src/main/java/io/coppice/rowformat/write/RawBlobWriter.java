@@ -20,7 +20,8 @@ public final class RawBlobWriter extends RowTextWriter {
     List<DataType> types = schema.getFields().stream().map(ArrowMapping::typeOf).toList();
     if (types.size() != 1 || types.get(0).bare() != PlainType.STRING) {
       throw new EngineException(
-          ErrorCode.NOT_IMPLEMENTED, "RawBLOB needs one column of the type String; select exactly one such column, or use another format");
+          ErrorCode.NOT_IMPLEMENTED,
+          "RawBLOB needs one column of the type String; select exactly one such column, or use another format");
     }
     this.text = ValueText.of(types.get(0), Style.PLAIN, options.zone());
   }

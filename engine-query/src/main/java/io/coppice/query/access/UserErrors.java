@@ -128,7 +128,7 @@ public final class UserErrors {
         && error.getMessage().contains("It is retried; KILL MUTATION")) {
       return new EngineException(
           error.code(),
-          "a mutation is unfinished, and its reason in system.mutations may quote a value that is not granted. It is retried; KILL MUTATION ends that");
+          "a mutation is unfinished, and its reason in system.mutations may quote a value that is not granted. It is retried; KILL MUTATION ends the retries");
     }
     String message = String.valueOf(error.getMessage());
     Matcher inputs = INPUTS.matcher(message);

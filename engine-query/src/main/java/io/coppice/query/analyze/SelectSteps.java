@@ -213,7 +213,9 @@ final class SelectSteps {
   private void refuseTotals(boolean asked, String with) {
     if (asked && select.withTotals()) {
       throw EngineException.of(
-          ErrorCode.NOT_IMPLEMENTED, "WITH TOTALS is not supported with %s; compute the totals in a separate query", with);
+          ErrorCode.NOT_IMPLEMENTED,
+          "WITH TOTALS is not supported with %s; compute the totals in a separate query",
+          with);
     }
   }
 

@@ -57,7 +57,8 @@ public final class WindowAnalyzer {
     Window window = call.window();
     if (window.orderBy().isEmpty()) {
       throw new EngineException(
-          ErrorCode.BAD_ARGUMENTS, "a window with a frame of GROUPS needs ORDER BY; add one to the window");
+          ErrorCode.BAD_ARGUMENTS,
+          "a window with a frame of GROUPS needs ORDER BY; add one to the window");
     }
     return new Over(
         FunctionCall.of("denseRank"),

@@ -233,7 +233,8 @@ public final class WindowPlan {
             && (written.start().offset().isPresent() || written.end().offset().isPresent());
     if (measures && order.size() != 1) {
       throw new EngineException(
-          ErrorCode.BAD_ARGUMENTS, "a window's RANGE with an offset needs exactly one key in ORDER BY; order the window by one key, or use ROWS");
+          ErrorCode.BAD_ARGUMENTS,
+          "a window's RANGE with an offset needs exactly one key in ORDER BY; order the window by one key, or use ROWS");
     }
     Optional<WindowCall.Limits> limits =
         measures

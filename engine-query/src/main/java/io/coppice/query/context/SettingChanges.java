@@ -173,7 +173,8 @@ public final class SettingChanges {
     if (name.equals(Settings.READONLY) && Settings.readOnly(current)) {
       if (LimitKeys.READONLY.parse(value) != 1) {
         throw EngineException.of(
-            ErrorCode.READONLY, "can't loosen the setting readonly once it is on; use another session or user that is not read-only");
+            ErrorCode.READONLY,
+            "can't loosen the setting readonly once it is on; use another session or user that is not read-only");
       }
     } else if (locked(current, name) && !tightens(current, name, value)) {
       throw EngineException.of(

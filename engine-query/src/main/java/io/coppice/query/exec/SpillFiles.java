@@ -123,7 +123,9 @@ public final class SpillFiles implements AutoCloseable {
             ErrorCode.CANNOT_WRITE_TO_FILE_DESCRIPTOR,
             "the query does not fit in memory, and "
                 + file
-                + " can't be written: " + IoFailures.describe(e) + ". Check the disk for temporary files, and run the query again",
+                + " can't be written: "
+                + IoFailures.describe(e)
+                + ". Check the disk for temporary files, and run the query again",
             e);
   }
 

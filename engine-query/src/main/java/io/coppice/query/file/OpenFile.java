@@ -147,7 +147,10 @@ final class OpenFile implements AutoCloseable {
   static EngineException damaged(FileEntry entry, IOException cause) {
     return new EngineException(
         ErrorCode.CANNOT_READ_ALL_DATA,
-        entry.name() + " is cut or damaged: " + cause.getMessage() + "; get the file again from its source",
+        entry.name()
+            + " is cut or damaged: "
+            + cause.getMessage()
+            + "; get the file again from its source",
         cause);
   }
 

@@ -211,7 +211,12 @@ final class SentRows implements AutoCloseable {
           return from.next();
         } catch (EOFException | ZipException e) {
           throw new EngineException(
-              ErrorCode.CANNOT_READ_ALL_DATA, file + " is cut or damaged: " + e.getMessage() + "; get the file again from its source", e);
+              ErrorCode.CANNOT_READ_ALL_DATA,
+              file
+                  + " is cut or damaged: "
+                  + e.getMessage()
+                  + "; get the file again from its source",
+              e);
         }
       }
     };

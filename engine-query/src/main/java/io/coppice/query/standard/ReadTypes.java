@@ -81,7 +81,10 @@ public final class ReadTypes {
               ErrorCode.INCOMPATIBLE_COLUMNS,
               "column %s of table %s has one type on this server, and another on"
                   + " the initiator, where the statement was checked; send the statement to this"
-                  + " server instead, or set %s = 1 to accept wrong values", column.name(), table.name().text(), ChangeKeys.COPPICE_ALLOW_VALUE_LOSS);
+                  + " server instead, or set %s = 1 to accept wrong values",
+              column.name(),
+              table.name().text(),
+              ChangeKeys.COPPICE_ALLOW_VALUE_LOSS);
         }
       }
     }

@@ -686,7 +686,9 @@ public final class Partitions {
           try (BlockLocks locks = new BlockLocks(tenure)) {
             BlockLocks.Lock lock = locks.take(partition);
             if (session.children(paths.blockNumbers(partition)).size() > 1) {
-              throw unforgettable(partition, "an insert or mutation is running in it; try again when that has finished");
+              throw unforgettable(
+                  partition,
+                  "an insert or mutation is running in it; try again when that has finished");
             }
             List<Op> ops = new ArrayList<>();
             ops.add(
@@ -707,7 +709,8 @@ public final class Partitions {
                 && SharedParts.list(tenure).all().stream()
                     .anyMatch(one -> one.part().partition().equals(partition))) {
               throw unforgettable(
-                  partition, "it has detached parts, or objects that are not deleted yet; attach or drop the detached parts, and try again after the bucket's cleanup");
+                  partition,
+                  "it has detached parts, or objects that are not deleted yet; attach or drop the detached parts, and try again after the bucket's cleanup");
             }
             if (!forced && MovedParts.haveIds(tenure, partition)) {
               throw unforgettable(

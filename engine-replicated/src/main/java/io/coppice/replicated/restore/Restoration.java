@@ -164,8 +164,8 @@ public final class Restoration {
             .map(
                 one ->
                     (". The table waits for replica %s to restore it. If that replica is"
-                        + " gone for good, set %s = 1 to restore the table from this replica,"
-                        + " which can lose rows that only the other replica had")
+                            + " gone for good, set %s = 1 to restore the table from this replica,"
+                            + " which can lose rows that only the other replica had")
                         .formatted(one.replica(), ChangeKeys.COPPICE_ALLOW_ROW_LOSS))
             .orElse(""));
   }

@@ -60,7 +60,9 @@ final class ProgressHeaders {
       sent.block();
     } catch (IOException e) {
       throw new EngineException(
-          ErrorCode.NETWORK_ERROR, "can't send progress to the client, which may have closed its HTTP connection: " + e, e);
+          ErrorCode.NETWORK_ERROR,
+          "can't send progress to the client, which may have closed its HTTP connection: " + e,
+          e);
     }
   }
 }

@@ -85,7 +85,8 @@ final class RequestParameters {
           ErrorCode.BAD_ARGUMENTS,
           "the URL or the header Authorization can't be decoded; check that the URL's"
               + " parameters are percent-encoded, and that the header is Basic with user:password"
-              + " in Base64: " + e.getMessage(),
+              + " in Base64: "
+              + e.getMessage(),
           e);
     }
     String name = either("user", "X-ClickHouse-User").orElse(basic[0]);

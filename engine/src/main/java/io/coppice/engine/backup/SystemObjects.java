@@ -120,8 +120,10 @@ record SystemObjects(AccessControl access, EngineObjects objects, TableRegistry 
       if (existing == RestoreTarget.Existing.REFUSE
           && wanted.stream().anyMatch(one -> one.name().equals(there.name()))) {
         throw EngineException.of(
-            ErrorCode.FUNCTION_ALREADY_EXISTS, "function %s already exists; restore with create_function = 'if not exists' to"
-                + " keep it, or with 'replace' to take the backup's version", there.name());
+            ErrorCode.FUNCTION_ALREADY_EXISTS,
+            "function %s already exists; restore with create_function = 'if not exists' to"
+                + " keep it, or with 'replace' to take the backup's version",
+            there.name());
       }
     }
     return () -> wanted.forEach(objects::create);

@@ -567,7 +567,10 @@ public final class Catalog {
     IOException failure = journal.failure().orElseThrow();
     return new EngineException(
         ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION,
-        outcome + ", because the disk keeps failing: " + IoFailures.describe(failure) + ". Repair the disk, and check the result before you repeat the statement",
+        outcome
+            + ", because the disk keeps failing: "
+            + IoFailures.describe(failure)
+            + ". Repair the disk, and check the result before you repeat the statement",
         failure);
   }
 

@@ -181,7 +181,7 @@ public final class ProducerState {
       throw error(
           ErrorCode.ARGUMENT_OUT_OF_BOUND,
           ("sequence number %s is before %s, where this producer began, so the row would be"
-              + " skipped as a duplicate; send such rows under another producer name")
+                  + " skipped as a duplicate; send such rows under another producer name")
               .formatted(number, first()));
     }
   }

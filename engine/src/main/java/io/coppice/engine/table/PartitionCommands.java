@@ -486,9 +486,9 @@ public final class PartitionCommands {
         throw new EngineException(
             ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION,
             ("the parts of table %s are dropped, but some are still on disk, and ClickHouse"
-                + " and earlier releases would still read those that %s lists. Do not open the"
-                + " data directory with ClickHouse or an earlier release until that file is gone:"
-                + " %s")
+                    + " and earlier releases would still read those that %s lists. Do not open the"
+                    + " data directory with ClickHouse or an earlier release until that file is gone:"
+                    + " %s")
                 .formatted(table.name().text(), list.file(), e.getMessage()),
             e);
       } finally {

@@ -919,7 +919,9 @@ public final class TableMutations {
         "part %s failed in %s: %s. It is retried; KILL MUTATION WHERE mutation_id ="
                 .formatted(failure.part(), mutation.file(), failure.reason().getMessage())
             + " '%s' ends the retries".formatted(mutation.file())
-            + (others.isEmpty() ? "" : ", unless the cause is one of the part's other mutations, " + others),
+            + (others.isEmpty()
+                ? ""
+                : ", unless the cause is one of the part's other mutations, " + others),
         failure.reason());
   }
 

@@ -162,8 +162,10 @@ public final class BlockFunctions {
     DataType type = declared.bare();
     if (sizes.length > 0 && (type.isSemiStructured() || type.isAggregate())) {
       throw EngineException.of(
-          ErrorCode.NOT_IMPLEMENTED, "byteSize of %s is not supported; convert the argument to another type, such as"
-              + " String", type.text());
+          ErrorCode.NOT_IMPLEMENTED,
+          "byteSize of %s is not supported; convert the argument to another type, such as"
+              + " String",
+          type.text());
     }
     long fixed = fixedBytes(declared);
     if (values instanceof Values.Lists lists) {

@@ -59,8 +59,10 @@ public final class CipherFunctions {
         "Hmac" + call.constantText(0).toUpperCase(Locale.ROOT).replace("SHA2-", "SHA");
     if (!algorithm.matches("Hmac(MD5|SHA(1|224|256|384|512|3-(224|256|384|512)))")) {
       throw EngineException.of(
-          ErrorCode.BAD_ARGUMENTS, "function HMAC: unknown algorithm '%s'; expected one such as md5, sha1, sha256,"
-              + " sha512 or sha3-256", call.constantText(0));
+          ErrorCode.BAD_ARGUMENTS,
+          "function HMAC: unknown algorithm '%s'; expected one such as md5, sha1, sha256,"
+              + " sha512 or sha3-256",
+          call.constantText(0));
     }
     return new Resolved(
         PlainType.STRING,

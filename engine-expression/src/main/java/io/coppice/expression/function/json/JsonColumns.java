@@ -258,7 +258,10 @@ final class JsonColumns {
             && kind != Kind.STRING
             && Math.abs(NumberText.floating(out.array(), start, out.size(), false)) > most) {
           throw EngineException.of(
-              ErrorCode.DECIMAL_OVERFLOW, "the JSON number %s is too large for %s; extract it as a wider type", text(out, start), type.text());
+              ErrorCode.DECIMAL_OVERFLOW,
+              "the JSON number %s is too large for %s; extract it as a wider type",
+              text(out, start),
+              type.text());
         }
         return taken;
       };

@@ -158,7 +158,8 @@ final class IntegerArithmetic {
     }
     if (!unsigned && x == Long.MIN_VALUE) {
       throw EngineException.of(
-          ErrorCode.DECIMAL_OVERFLOW, "gcd and lcm overflow for the smallest value of Int64; filter out that value");
+          ErrorCode.DECIMAL_OVERFLOW,
+          "gcd and lcm overflow for the smallest value of Int64; filter out that value");
     }
     return unsigned ? x : Bits.abs(x);
   }
