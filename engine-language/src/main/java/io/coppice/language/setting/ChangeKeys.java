@@ -32,16 +32,18 @@ public final class ChangeKeys {
       KEYS.flag(
               "allow_suspicious_primary_key",
               false,
-              "Allows a Replacing or Collapsing engine without ORDER BY or PRIMARY KEY. A Replacing table then keeps one row of each partition.")
+              "Allows a ReplacingMergeTree or CollapsingMergeTree without ORDER BY or"
+                  + " PRIMARY KEY. All rows then count as having the same key, so a"
+                  + " ReplacingMergeTree keeps only one row of each partition.")
           .with(SettingKey.Trait.READONLY_MAY_CHANGE);
   public static final SettingKey<Boolean> COPPICE_IGNORE_PERSISTENT =
       KEYS.flag(
               "coppice_ignore_persistent",
               false,
-              "A new Set or Join table keeps its rows across a restart, even if its"
-                  + " definition says persistent = 0. The setting does not affect CREATE TABLE …"
-                  + " AS without an ENGINE: that table keeps its rows only if its source table"
-                  + " does.")
+              "A table with the engine Set or Join and persistent = 0 is normally empty"
+                  + " after a restart. With 1, CREATE TABLE ignores persistent = 0, so the new"
+                  + " table keeps its rows. The exception is CREATE TABLE … AS other_table"
+                  + " without an ENGINE, which always takes over the choice of the other table.")
           .with(SettingKey.Trait.OWN)
           .with(SettingKey.Trait.COMPLETES_DEFINITION);
   public static final SettingKey<Boolean> STOP_REFRESHABLE_MATERIALIZED_VIEWS_ON_STARTUP =
@@ -62,9 +64,10 @@ public final class ChangeKeys {
       KEYS.flag(
           "allow_suspicious_ttl_expressions",
           false,
-          "Allows a TTL rule that moves parts to an unknown disk or volume, and so moves"
-              + " nothing. Also allows a TTL GROUP BY that computes a key column, or whose"
-              + " values would change with each merge.");
+          "Allows three kinds of TTL rules. The first moves parts to an unknown disk or"
+              + " volume, and so moves nothing. The second is a TTL GROUP BY whose SET computes a"
+              + " key column. The third is a TTL GROUP BY whose values would change with each"
+              + " merge, as with SET n = count().");
   public static final SettingKey<Boolean> DATABASE_ATOMIC_WAIT_FOR_DROP_AND_DETACH_SYNCHRONOUSLY =
       KEYS.flag(
               "database_atomic_wait_for_drop_and_detach_synchronously",
@@ -89,8 +92,9 @@ public final class ChangeKeys {
       KEYS.flag(
           "allow_nondeterministic_mutations",
           false,
-          "Allows a mutation to choose rows by virtual columns such as _part, even if a"
-              + " merge or another command could change their values first.");
+          "Allows an UPDATE or DELETE to choose rows by virtual columns such as _part,"
+              + " even if a merge or another command could change these columns before the"
+              + " mutation runs. The mutation can then change other rows than you meant.");
   public static final SettingKey<Long> LIGHTWEIGHT_DELETES_SYNC =
       KEYS.count(
               "lightweight_deletes_sync",
@@ -119,12 +123,12 @@ public final class ChangeKeys {
           "lightweight_delete_mode",
           "LightweightDeleteMode",
           "alter_update|lightweight_update|lightweight_update_force",
-          "How DELETE FROM works. While the setting is unset, a DELETE of few rows in a"
-              + " non-replicated table usually writes a patch part, and a larger one runs a"
-              + " mutation. If you explicitly set alter_update, the listed default, a small"
-              + " DELETE runs a mutation too. lightweight_update writes patch parts if the"
-              + " table allows them, and otherwise runs a mutation. lightweight_update_force"
-              + " fails if the table does not allow patch parts.");
+          "Whether DELETE FROM runs a mutation or writes a patch part. alter_update runs a"
+              + " mutation. lightweight_update writes a patch part if the table allows that, and"
+              + " otherwise runs a mutation. lightweight_update_force writes a patch part or"
+              + " fails. The listed default applies only if you set it explicitly. While the"
+              + " setting is unset, a DELETE of few rows in a non-replicated table usually writes"
+              + " a patch part, and a larger DELETE runs a mutation.");
   public static final SettingKey<Boolean> OPTIMIZE_SKIP_MERGED_PARTITIONS =
       KEYS.flag(
           "optimize_skip_merged_partitions",
@@ -220,9 +224,10 @@ public final class ChangeKeys {
       KEYS.flag(
               "coppice_allow_partial_transactions",
               false,
-              "Allows a query on a replica or a read-only engine that may so far have only"
-                  + " some of a transaction's rows. Also allows a COMMIT in which deduplication"
-                  + " skips some of the transaction's inserts and stores the rest.")
+              "Turns off two checks against half a transaction. A query then reads a"
+                  + " replica that is catching up, or a read-only engine, even if it may have"
+                  + " only some of a transaction's rows. And a transaction can commit even if"
+                  + " deduplication skips some of its inserts as retries and stores the others.")
           .with(SettingKey.Trait.OWN);
 
   public static final SettingKey<Boolean> DATA_TYPE_DEFAULT_NULLABLE =

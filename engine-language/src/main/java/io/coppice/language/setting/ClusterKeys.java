@@ -223,7 +223,8 @@ public final class ClusterKeys {
               false,
               "In a Replicated database, an ALTER that starts a mutation waits until the"
                   + " active replicas have finished the mutation. Later DDL of the database waits"
-                  + " meanwhile. If mutations_sync is set, it decides instead.")
+                  + " meanwhile. If you have set mutations_sync, the ALTER waits as"
+                  + " mutations_sync says instead.")
           .with(READONLY_MAY_CHANGE);
 
   private ClusterKeys() {}

@@ -84,7 +84,9 @@ public final class FileKeys {
           "FileLikeEngineDefaultPartitionStrategy",
           "hive|wildcard",
           "How INSERT INTO FUNCTION s3() with PARTITION BY names its files if the URL"
-              + " has no {_partition_id}. hive writes directories named key=value.");
+              + " lacks the placeholder {_partition_id}. hive writes a directory for each"
+              + " partition, such as year=2024. wildcard needs the placeholder, so without it all"
+              + " rows go into one file.");
   public static final SettingKey<Boolean> ENGINE_URL_SKIP_EMPTY_FILES =
       KEYS.flag("engine_url_skip_empty_files", false, "url() skips empty responses.");
   public static final SettingKey<Boolean> HTTP_SKIP_NOT_FOUND_URL_FOR_GLOBS =

@@ -369,8 +369,9 @@ public final class FormatKeys {
           KEYS.flag(
               "output_format_native_use_flattened_dynamic_and_json_serialization",
               false,
-              "Native output has a separate column for every path of a JSON and every type"
-                  + " of a Dynamic, and no shared data.");
+              "The format Native writes a separate column for every path of a JSON value"
+                  + " and every type of a Dynamic value. With 0, the paths and types beyond the"
+                  + " column's limit are written together, in one shared structure.");
   public static final SettingKey<Boolean> OUTPUT_FORMAT_BINARY_WRITE_JSON_AS_STRING =
       KEYS.flag(
           "output_format_binary_write_json_as_string",
@@ -468,21 +469,24 @@ public final class FormatKeys {
       KEYS.flag(
               "coppice_former_schema_inference",
               false,
-              "With 1, the columns of files are inferred by the former rules, which differ"
-                  + " as follows. Headers are guessed from the first file alone, and later files"
-                  + " are parsed with that file's types. A directory named id=007 and Parquet's"
-                  + " type TIME give numbers. The texts NaN and 15.03.2024 give strings. While the"
-                  + " setting is unset, a stored view and most INSERTs also use the former rules."
-                  + " Set it explicitly to 0 to give them the present rules.")
+              "Chooses the rules by which the columns of files are inferred: 1 means the"
+                  + " former rules, and 0 the present ones. While the setting is unset, a SELECT"
+                  + " normally uses the present rules, but a stored view and most INSERTs use the"
+                  + " former ones, so that they keep giving the same values after an upgrade. The"
+                  + " former rules guess headers from the first file alone, and parse later files"
+                  + " with the first file's types. They infer a number for a directory named"
+                  + " id=007 and for Parquet's type TIME. They infer a string for the texts NaN"
+                  + " and 15.03.2024.")
           .with(SettingKey.Trait.OWN, SettingKey.Trait.CHANGES_CLAUSES);
 
   public static final SettingKey<Boolean> COPPICE_INFER_STANDARD_TIMES =
       KEYS.flag(
               "coppice_infer_standard_times",
               false,
-              "When types are inferred from a file or from Arrow, times without a zone or"
-                  + " offset become TIMESTAMP, and instants in UTC are shown in the session's"
-                  + " zone. standard_sql turns this on.")
+              "Applies when the types of a file or of Arrow data are inferred. A time"
+                  + " without a zone or offset, such as 2024-01-02 10:00:00, gets the standard"
+                  + " SQL type TIMESTAMP. A time that is given in UTC is shown in the session's"
+                  + " time zone. standard_sql turns this on.")
           .with(SettingKey.Trait.OWN, SettingKey.Trait.CHANGES_CLAUSES);
 
   public static final SettingKey<Boolean> COPPICE_REQUIRE_VALUES =

@@ -49,9 +49,11 @@ public final class InsertKeys {
       KEYS.flag(
               "use_strict_insert_block_limits",
               false,
-              "Blocks are combined until they reach both min_insert_block_size_rows and"
-                  + " min_insert_block_size_bytes. They are cut when they reach either"
-                  + " max_insert_block_size or max_insert_block_size_bytes.")
+              "Changes how an insert forms its blocks. With 1, a block grows until it has"
+                  + " both min_insert_block_size_rows and min_insert_block_size_bytes, but is cut"
+                  + " at max_insert_block_size or max_insert_block_size_bytes. With 0, one of the"
+                  + " two minimums is enough, and the maximums apply only while an input format"
+                  + " is parsed.")
           .with(READONLY_MAY_CHANGE);
   public static final SettingKey<Boolean> INPUT_FORMAT_PARALLEL_PARSING =
       KEYS.flag(

@@ -85,8 +85,8 @@ public final class LimitKeys {
       KEYS.count(
           "max_query_size",
           262_144,
-          "The most bytes of a statement's text in the body of an HTTP request. Values"
-              + " above 15 MiB count as 15 MiB.");
+          "The most bytes of a statement's text in the body of an HTTP request, or in the"
+              + " native protocol. Values above 15 MiB count as 15 MiB.");
   public static final SettingKey<Long> MAX_AST_ELEMENTS =
       KEYS.count(
           "max_ast_elements",

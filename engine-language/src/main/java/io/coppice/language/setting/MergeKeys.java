@@ -140,7 +140,8 @@ public final class MergeKeys {
       KEYS.signed(
           "merge_with_recompression_ttl_timeout",
           14_400,
-          "The number of seconds between two merges of a partition that recompress.");
+          "The number of seconds between two merges of a partition that apply a TTL"
+              + " RECOMPRESS rule, which gives old parts another codec.");
   public static final SettingKey<Boolean> MATERIALIZE_TTL_RECALCULATE_ONLY =
       KEYS.flag(
           "materialize_ttl_recalculate_only",
@@ -191,7 +192,8 @@ public final class MergeKeys {
           "min_rows_to_fsync_after_merge",
           0,
           "A merged part with at least this many rows is synced to disk. 0 means never."
-              + " In a durable engine the default is 1.");
+              + " The listed default applies only with durability: fast, or Durability.FAST in"
+              + " Java. Otherwise the default is 1.");
   public static final SettingKey<Long> MIN_COMPRESSED_BYTES_TO_FSYNC_AFTER_MERGE =
       KEYS.count(
           "min_compressed_bytes_to_fsync_after_merge",

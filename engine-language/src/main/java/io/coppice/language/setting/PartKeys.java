@@ -46,7 +46,8 @@ public final class PartKeys {
       KEYS.count(
           "max_compress_block_size",
           0,
-          "The most bytes of data in a compressed frame. 0 means 1 MiB.");
+          "A column's data is compressed in blocks. This is the most bytes of a block"
+              + " before compression. 0 means 1 MiB.");
   public static final SettingKey<String> DEFAULT_COMPRESSION_CODEC =
       KEYS.text(
           "default_compression_codec", "", "The codec of columns that name none. Empty means LZ4.");
@@ -70,7 +71,8 @@ public final class PartKeys {
       KEYS.positive(
           "primary_key_compress_block_size",
           65_536,
-          "The number of bytes of the primary index in a compressed frame.");
+          "The primary index is compressed in blocks. This is the number of bytes of a"
+              + " block before compression.");
   public static final SettingKey<Double> RATIO_OF_DEFAULTS_FOR_SPARSE_SERIALIZATION =
       KEYS.float32(
           "ratio_of_defaults_for_sparse_serialization",
@@ -133,8 +135,10 @@ public final class PartKeys {
           "object_shared_data_serialization_version",
           "MergeTreeObjectSharedDataSerializationVersion",
           "advanced|map|map_with_buckets",
-          "How merged parts store the JSON paths that have no column of their own. With"
-              + " advanced, one path can be read alone, but the data is stored twice.");
+          "How merged parts store the JSON paths that have no column of their own. map"
+              + " stores them all in one map. map_with_buckets spreads them over several maps,"
+              + " called buckets. advanced lets a query read one path alone, but stores the data"
+              + " twice.");
   public static final SettingKey<String>
       OBJECT_SHARED_DATA_SERIALIZATION_VERSION_FOR_ZERO_LEVEL_PARTS =
           KEYS.choice(
@@ -176,17 +180,21 @@ public final class PartKeys {
       KEYS.flag(
           "escape_variant_subcolumn_filenames",
           true,
-          "The types of a Variant or Dynamic are escaped in their files' names.");
+          "A Variant or Dynamic column has files for each of its types, which are named"
+              + " after the type. With 1, special characters in these names, such as parentheses,"
+              + " are escaped.");
   public static final SettingKey<Boolean> WRITE_MARKS_FOR_SUBSTREAMS_IN_COMPACT_PARTS =
       KEYS.flag(
           "write_marks_for_substreams_in_compact_parts",
           true,
-          "A Compact part has a mark for each stream, instead of each column.");
+          "A Compact part has a mark for each component of a column, such as an array's"
+              + " sizes or a tuple's element. With 0, it has a mark only for the whole column.");
   public static final SettingKey<Boolean> COMPRESS_PER_COLUMN_IN_COMPACT_PARTS =
       KEYS.flag(
           "compress_per_column_in_compact_parts",
           true,
-          "Each column of a granule in a Compact part begins a compressed frame.");
+          "In a Compact part, each column of a granule is compressed separately. With 0,"
+              + " several columns can share a compressed block.");
   public static final SettingKey<Long> TEXT_INDEX_DICTIONARY_BLOCK_SIZE =
       KEYS.positive(
           "text_index_dictionary_block_size",
@@ -215,8 +223,8 @@ public final class PartKeys {
       KEYS.count(
           "packed_skip_index_max_bytes",
           0,
-          "Bytes up to which the files of a skip index are packed into one shared file."
-              + " 0 means never.");
+          "If the files of a skip index have at most this many bytes, they are packed into"
+              + " one file that the part's small indexes share. 0 means never.");
   public static final SettingKey<Boolean> ESCAPE_INDEX_FILENAMES =
       KEYS.flag(
           "escape_index_filenames",
@@ -249,15 +257,15 @@ public final class PartKeys {
       KEYS.flag(
           "fsync_after_insert",
           false,
-          "The files of an inserted part are synced to disk. The listed default holds"
-              + " for an engine with the durability fast. In a durable engine, the default is"
-              + " 1.");
+          "The files of an inserted part are synced to disk. The listed default applies"
+              + " only with durability: fast, or Durability.FAST in Java. Otherwise the default"
+              + " is 1.");
   public static final SettingKey<Boolean> FSYNC_PART_DIRECTORY =
       KEYS.flag(
           "fsync_part_directory",
           false,
-          "The directory of a part is synced to disk. The listed default holds for an"
-              + " engine with the durability fast. In a durable engine, the default is 1.");
+          "The directory of a part is synced to disk. The listed default applies only with"
+              + " durability: fast, or Durability.FAST in Java. Otherwise the default is 1.");
   public static final SettingKey<Boolean> ENABLE_BLOCK_NUMBER_COLUMN =
       KEYS.flag(
           "enable_block_number_column",

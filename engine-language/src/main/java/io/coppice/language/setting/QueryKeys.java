@@ -181,8 +181,8 @@ public final class QueryKeys {
           KEYS.flag(
               "split_parts_ranges_into_intersecting_and_non_intersecting_final",
               true,
-              "FINAL skips the merging for those ranges of a large part whose keys occur in"
-                  + " no other row.");
+              "FINAL reads a range of a large part directly, without merging it, if no"
+                  + " other row has the same key as a row of that range. The result is the same.");
   public static final SettingKey<Boolean> USE_SKIP_INDEXES =
       KEYS.flag(
           "use_skip_indexes",
@@ -304,8 +304,9 @@ public final class QueryKeys {
       KEYS.flag(
               "aggregate_functions_null_for_empty",
               false,
-              "An aggregate function of no rows returns NULL. This does not apply to counts,"
-                  + " to results that are arrays, tuples or maps, or to functions of states.")
+              "An aggregate function of no rows returns NULL, so sum gives NULL instead of"
+                  + " 0. This does not apply to counts, to results that are arrays, tuples or"
+                  + " maps, or to functions with -State or -Merge, such as sumState.")
           .with(CHANGES_CLAUSES);
 
   public static final SettingKey<Boolean> ENABLE_NAMED_COLUMNS_IN_FUNCTION_TUPLE =
@@ -327,9 +328,10 @@ public final class QueryKeys {
       KEYS.flag(
               "apply_deleted_mask",
               true,
-              "With 0, a query also returns the rows that DELETE FROM has marked as deleted"
-                  + " and no merge has removed yet. A restricted user needs the privilege ALTER"
-                  + " DELETE to set 0.")
+              "With 0, a query also returns the rows that DELETE FROM has marked as"
+                  + " deleted and no merge has removed yet. The user then needs the privilege"
+                  + " ALTER DELETE on each table that the query reads, or the right to read"
+                  + " everything.")
           .with(CHANGES_CLAUSES, CHANGES_ROWS);
 
   public static final SettingKey<Boolean> APPLY_ROW_POLICY_AFTER_FINAL =

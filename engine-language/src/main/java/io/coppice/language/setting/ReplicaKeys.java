@@ -32,9 +32,9 @@ public final class ReplicaKeys {
       KEYS.flag(
               "shared_storage_accept_older_list",
               false,
-              "After ZooKeeper has gone back to an older list of a shared table's parts, the"
-                  + " table accepts that list and deletes the objects of newer parts. Their rows"
-                  + " are lost.")
+              "If ZooKeeper was restored from a copy, its list of a shared table's parts"
+                  + " lacks the newer parts. With 1, the table accepts that older list, and"
+                  + " deletes the newer parts from S3. Their rows are lost.")
           .with(OWN);
   public static final SettingKey<Boolean> SHARED_STORAGE_ALLOW_MISSING_PARTS =
       KEYS.flag(
@@ -119,7 +119,8 @@ public final class ReplicaKeys {
       KEYS.count(
           "max_replicated_mutations_in_queue",
           8,
-          "The number of mutations of parts that are queued at a time.");
+          "A mutation runs as one task for each part. No further task is planned while the"
+              + " replication queue holds this many of them.");
   public static final SettingKey<Duration> EXECUTE_MERGES_ON_SINGLE_REPLICA_TIME_THRESHOLD =
       KEYS.seconds(
           "execute_merges_on_single_replica_time_threshold",
@@ -170,7 +171,9 @@ public final class ReplicaKeys {
       KEYS.flag(
           "enable_the_endpoint_id_with_zookeeper_name_prefix",
           false,
-          "Requests for parts include the ZooKeeper's name. It must be equal on all replicas.");
+          "When a replica fetches a part, its request names the other replica by its path"
+              + " in ZooKeeper. With 1, the name of the ZooKeeper is put before that path. All"
+              + " replicas must have the same value of this setting.");
 
   private ReplicaKeys() {}
 }

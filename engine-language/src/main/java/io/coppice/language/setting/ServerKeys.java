@@ -137,8 +137,9 @@ public final class ServerKeys {
       KEYS.flag(
               "restore_replace_external_dictionary_source_to_null",
               false,
-              "RESTORE refuses a dictionary that reads a file or another server. ClickHouse"
-                  + " restores it with an empty source instead.")
+              "With 1, RESTORE refuses a dictionary that reads a file or another server."
+                  + " In ClickHouse, the setting restores such a dictionary with an empty source,"
+                  + " which Coppice does not implement.")
           .with(SettingKey.Trait.READONLY_MAY_CHANGE);
 
   public static final SettingKey<String> LOG_COMMENT =

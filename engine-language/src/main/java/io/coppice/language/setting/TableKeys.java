@@ -41,7 +41,9 @@ public final class TableKeys {
       KEYS.flag(
           "enforce_index_structure_match_on_partition_manipulation",
           false,
-          "A partition is copied from another table only if both have the same skip indexes and projections.");
+          "A statement that copies a partition from another table, such as ATTACH"
+              + " PARTITION … FROM, fails unless both tables have the same skip indexes and"
+              + " projections.");
   public static final SettingKey<Boolean> TABLE_READONLY =
       KEYS.flag(
           "table_readonly",
@@ -129,9 +131,9 @@ public final class TableKeys {
       KEYS.seconds(
           "old_parts_lifetime",
           480,
-          "The seconds for which a part stays on the disk after a merge has replaced it."
-              + " A longer time takes space, but protects against a power cut if merged parts"
-              + " are not synced.");
+          "The seconds for which a part stays on the disk after a merge has replaced it. A"
+              + " longer time takes more space. But if a power cut destroys a merged part that"
+              + " was not synced to disk, the old parts still have its rows.");
   public static final SettingKey<Boolean> REMOVE_EMPTY_PARTS =
       KEYS.flag("remove_empty_parts", true, "Parts without rows are dropped.");
   public static final SettingKey<Long> MAX_SUSPICIOUS_BROKEN_PARTS =

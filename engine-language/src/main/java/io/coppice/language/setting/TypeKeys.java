@@ -26,11 +26,13 @@ public final class TypeKeys {
               "coppice_function_rules",
               "FunctionRules",
               "current|former|throw",
-              "The value former restores old rules of some functions: CAST to DateTime drops"
-                  + " the time zone, toUnixTimestamp wraps around, aggregates count the NULL of a"
-                  + " Variant or Dynamic as a value, and a tuple or array that would be NULL holds"
-                  + " default values. The value throw fails each call whose result depends on the"
-                  + " choice.")
+              "Chooses between the corrected and the former behaviour of some functions."
+                  + " With former, CAST to DateTime drops the value's time zone, and"
+                  + " toUnixTimestamp wraps around outside the years 1970 to 2105. Aggregate"
+                  + " functions count the NULL of a Variant or Dynamic as a value. And where a"
+                  + " tuple or array should be NULL, the result is one that holds default values."
+                  + " With throw, a call fails if current and former could give different"
+                  + " results, which helps to find such calls.")
           .with(SettingKey.Trait.OWN, SettingKey.Trait.CHANGES_CLAUSES);
 
   public static final SettingKey<Boolean> CAST_STRING_TO_VARIANT_USE_INFERENCE =
