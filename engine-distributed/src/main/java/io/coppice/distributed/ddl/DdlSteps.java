@@ -428,7 +428,7 @@ final class DdlSteps {
             ChangeKeys.ALTER_SYNC,
             ChangeKeys.MUTATIONS_SYNC,
             ChangeKeys.LIGHTWEIGHT_DELETES_SYNC)) {
-      // A mutation can take hours, and the whole log of a database would wait for it.
+      // Another replica's mutation can take hours, and the whole log of a database would wait.
       boolean waits =
           !ofDatabase
               || !sync.equals(ChangeKeys.MUTATIONS_SYNC)

@@ -406,7 +406,10 @@ final class Findings {
           FindingKind.UNKNOWN_PRODUCERS,
           Fact.error(
               "Table %s refuses all producers: %s.".formatted(name, e.getMessage()),
-              "Repair the file. Or delete it, and state each position with SYSTEM SET PRODUCER."));
+              e.code() == ErrorCode.CANNOT_READ_FROM_FILE_DESCRIPTOR
+                  ? "Fix the disk or the file's permissions."
+                  : "Repair the file. Or delete it, and state each position with SYSTEM SET"
+                      + " PRODUCER."));
     }
   }
 
