@@ -218,7 +218,7 @@ public final class PartImport implements AutoCloseable {
   private ProducerState sequence(ProducerSequence sequence) {
     ProducerState state;
     try {
-      state = new ProducerState(storage.route(), ProducerTree.alone(storage), sequence, true);
+      state = new ProducerState(storage.route(), ProducerTree.alone(storage), sequence);
     } catch (IOException e) {
       throw IoFailures.ofWrite("read the position of producer " + sequence.producer(), e);
     }

@@ -234,6 +234,39 @@ class ProducerStoriesTest extends TwoReplicas {
     assertThat(position(a)).isEmpty();
   }
 
+  /**
+   * Regression: the insert took its producer for new when it began again, and fed the view twice.
+   */
+  @Test
+  void aProducerThatAnotherReplicaHasDroppedFeedsALocalViewOnce() {
+    create();
+    a.sql("CREATE TABLE target " + COLUMNS + " ENGINE = MergeTree ORDER BY x");
+    a.sql("CREATE MATERIALIZED VIEW v TO target AS SELECT * FROM t");
+    send(a, 0, 4);
+    b.sql("SYSTEM DROP PRODUCER 'p' FROM TABLE t");
+    send(a, 4, 6);
+    send(a, 4, 8);
+    assertThat(a.sql("SELECT count(), uniqExact(x) FROM target")).containsExactly("8\t8");
+    endsWithRowsBelow(8);
+  }
+
+  /** Regression: the target followed the source's remembered position, and skipped rows. */
+  @Test
+  void aPositionThatAnotherReplicaHasLoweredHoldsForTheTargets() {
+    create();
+    world.everywhere(table("target"));
+    world.everywhere("CREATE MATERIALIZED VIEW v TO target AS SELECT * FROM t");
+    send(a, 0, 4);
+    a.sql("CREATE TABLE unrelated (x Int8) ENGINE = Null"); // the targets' positions are read anew
+    world.everywhere("DELETE FROM t WHERE x >= 2");
+    world.everywhere("DELETE FROM target WHERE x >= 2");
+    b.sql("SYSTEM SET PRODUCER 'p' TO 2 IN TABLE t");
+    assertThatThrownBy(() -> send(a, 4, 6)).hasMessageContaining("send those first");
+    send(a, 2, 6);
+    assertThat(a.sql("SELECT count(), uniqExact(x) FROM target")).containsExactly("6\t6");
+    endsWithRowsBelow(6);
+  }
+
   @Test
   void anExchangeOnOneReplicaAfterTheOtherLosesAndDoublesNothing() {
     create();

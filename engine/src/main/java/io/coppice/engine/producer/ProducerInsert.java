@@ -47,6 +47,7 @@ public final class ProducerInsert implements StorageInsert {
   private final BufferAllocator allocator;
   private final List<Kept> kept = new ArrayList<>();
   private final List<InsertResult> results = new ArrayList<>();
+  private final Map<ProducerTree, Long> attempted = new HashMap<>();
   private long keptBytes;
   private long addedRows;
   private long committedRows;
@@ -92,8 +93,7 @@ public final class ProducerInsert implements StorageInsert {
     ProducerTree tree = ProducerTree.of(route);
     tree.requireSupported();
     for (int attempt = 1; ; attempt++) {
-      ProducerState state =
-          new ProducerState(route, tree, ProducerSequence.of(producer, 0, 0), true);
+      ProducerState state = new ProducerState(route, tree, ProducerSequence.of(producer, 0, 0));
       if (state.epoch() == Long.MAX_VALUE) {
         throw EngineException.of(
             ErrorCode.LIMIT_EXCEEDED,
@@ -174,7 +174,7 @@ public final class ProducerInsert implements StorageInsert {
 
   private ProducerState sequence() throws IOException {
     while (state.isEmpty()) {
-      ProducerState read = new ProducerState(route, tree, sequence, fresh);
+      ProducerState read = new ProducerState(route, tree, sequence, fresh, attempted);
       read.requireInOrder();
       if (read.needsStart()) {
         read.store(sequence.epoch());
@@ -221,6 +221,7 @@ public final class ProducerInsert implements StorageInsert {
     Range open = range();
     open.inserts.forEach(
         (node, insert) -> insert.advancing(at.change(node, sequence.epoch(), next)));
+    open.inserts.keySet().forEach(node -> attempted.put(node, next));
     open.root.prepare();
     results.add(open.root.commit());
     committedRows += open.rowCount;

@@ -34,12 +34,15 @@ final class ProducerKeys {
   /**
    * Reads the positions.
    *
-   * @param trusted matches remembered positions that need not be read
+   * @param trusted matches remembered positions that need not be read. Targets commit first, and
+   *     only a remembered position of theirs would show that the source's is outdated. So after one
+   *     position had to be read, all further ones are read too
    */
   ProducerKeys(ProducerSource source, String producer, Predicate<Position> trusted)
       throws IOException {
     this.source = source;
     this.producer = producer;
+    boolean remembers = true;
     // Targets first: a position that is read later is then not behind them by mistake.
     for (ProducerTree node : source.tree().storing()) {
       if (positions.containsKey(node)) {
@@ -51,13 +54,16 @@ final class ProducerKeys {
           node.view().isEmpty()
               ? Optional.of(wanted)
               : Optional.ofNullable(matched().get(List.of(node.table(), wanted)));
-      Optional<Position> position =
-          key.flatMap(one -> store.remembered(one).filter(trusted).or(() -> store.read(one)));
+      Optional<Position> remembered =
+          remembers ? key.flatMap(store::remembered).filter(trusted) : Optional.empty();
+      remembers = remembered.isPresent();
+      Optional<Position> position = remembered.or(() -> key.flatMap(store::read));
       // A RESTORE can bring a position under a former key, and leave today's without rows.
       if (position.filter(one -> one.next() > 0).isPresent() || node.view().isEmpty()) {
         keys.put(node, key.orElseThrow());
         positions.put(node, position);
       } else {
+        remembers = false;
         match(node.table(), store);
       }
     }

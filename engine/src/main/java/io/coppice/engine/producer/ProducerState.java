@@ -11,6 +11,8 @@ import io.coppice.replicated.producer.PositionChange;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -26,15 +28,30 @@ public final class ProducerState {
   /** Empty for a new producer. Positions in the targets are then those of an earlier source. */
   private final Optional<Position> common;
 
+  private final Map<ProducerTree, Long> attempted;
+
+  /** Reads the present positions. */
+  public ProducerState(InsertRoute route, ProducerTree tree, ProducerSequence sequence)
+      throws IOException {
+    this(route, tree, sequence, true, Map.of());
+  }
+
   /**
    * Reads the positions.
    *
    * @param fresh false to trust remembered positions at which the insert continues
+   * @param attempted the positions to which this insert has tried to move some tables. A table that
+   *     is there has the rows, even if the source turns out to have forgotten the producer
    * @throws EngineException UNKNOWN_STATUS_OF_TRANSACTION if a position is unknown
    */
-  public ProducerState(
-      InsertRoute route, ProducerTree tree, ProducerSequence sequence, boolean fresh)
+  ProducerState(
+      InsertRoute route,
+      ProducerTree tree,
+      ProducerSequence sequence,
+      boolean fresh,
+      Map<ProducerTree, Long> attempted)
       throws IOException {
+    this.attempted = Map.copyOf(attempted);
     this.route = route;
     this.tree = tree;
     this.sequence = sequence;
@@ -94,7 +111,8 @@ public final class ProducerState {
   }
 
   private Optional<Position> valid(ProducerTree node) {
-    return common.flatMap(any -> keys.position(node));
+    return keys.position(node)
+        .filter(own -> common.isPresent() || Objects.equals(attempted.get(node), own.next()));
   }
 
   /** The highest epoch that any table has seen; -1 for a new producer. */
