@@ -53,7 +53,7 @@ public final class DocumentConstants {
         || !(Parser.type(name.value()) instanceof DataType.JsonType type)) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "the internal function %s takes two constant strings, hexadecimal digits and a JSON type; to write a JSON constant, cast its text to JSON instead",
+          "the internal function %s takes two constant strings: the first has hexadecimal digits, and the second names a JSON type; to write a JSON constant, cast its text to JSON instead",
           FUNCTION);
     }
     byte[] bytes = HexFormat.of().parseHex(hex.value());

@@ -89,7 +89,7 @@ public final class Salvage {
       if (!entries.hasNext() || at.index() >= newest.baseIndex()) {
         throw EngineException.of(
             ErrorCode.CORRUPTED_DATA,
-            "the newest changelog does not continue from this member's log entry %d",
+            "this member's Raft log ends at entry %d, or differs from there on, and the newest member's log does not have the entries that follow; so this member's snapshot is not used",
             at.index());
       }
       at = applied(at, entries.next(), own.log());

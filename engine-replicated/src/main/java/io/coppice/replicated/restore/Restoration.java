@@ -310,8 +310,7 @@ public final class Restoration {
       }
       throw replica.error(
           ErrorCode.PART_IS_TEMPORARILY_LOCKED,
-          "the restore waits for replica %s, which is adding its parts to the table; start"
-              + " it, or if it is gone for good, run SYSTEM DROP REPLICA",
+          "the restore waits for replica %s, which has begun to add its parts to the table and must finish first. If that replica is down, start it. If it is gone for good, run SYSTEM DROP REPLICA",
           holder.get());
     }
     // A claim that is still open is of a replica that was dropped.

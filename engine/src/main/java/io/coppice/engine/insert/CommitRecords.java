@@ -187,8 +187,7 @@ public final class CommitRecords {
     if (!abandoned.isEmpty()) {
       throw EngineException.of(
           ErrorCode.CANNOT_WRITE_TO_FILE_DESCRIPTOR,
-          "can't delete the records of failed commits, %s. A restart would carry those"
-              + " commits out, so a retry could double their rows; repair the disk, and try again",
+          "can't commit, because the disk does not let Coppice delete %s. These files record earlier commits that have failed, and a restart would still store their rows. Repair the disk without restarting, and then repeat the statement",
           abandoned);
     }
   }
