@@ -224,10 +224,11 @@ public final class ChangeKeys {
       KEYS.flag(
               "coppice_allow_partial_transactions",
               false,
-              "Turns off two checks against half a transaction. A query then reads a"
-                  + " replica that is catching up, or a read-only engine, even if it may have"
-                  + " only some of a transaction's rows. And a transaction can commit even if"
-                  + " deduplication skips some of its inserts as retries and stores the others.")
+              "Lets a query see only some of a transaction's rows, where the query would"
+                  + " otherwise fail. That can happen on a replica that is catching up, or in a"
+                  + " read-only engine that was opened while another process was committing. The"
+                  + " setting also lets a transaction commit when deduplication skips only some"
+                  + " of its inserts as retries.")
           .with(SettingKey.Trait.OWN);
 
   public static final SettingKey<Boolean> DATA_TYPE_DEFAULT_NULLABLE =

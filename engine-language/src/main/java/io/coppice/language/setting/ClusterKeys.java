@@ -160,12 +160,13 @@ public final class ClusterKeys {
           "distributed_ddl_output_mode",
           "DistributedDDLOutputMode",
           "throw|none|null_status_on_timeout|never_throw|throw_only_active|none_only_active|null_status_on_timeout_only_active",
-          "What ON CLUSTER returns. throw returns a row for each host, and fails if a"
-              + " host fails or distributed_ddl_task_timeout passes. none fails in the same"
-              + " cases, but returns no rows. null_status_on_timeout does not fail at the"
-              + " timeout, and gives unfinished hosts the status NULL. never_throw also"
-              + " reports a host's failure only in that host's row. The values that end in"
-              + " _only_active do not wait for hosts that are offline.");
+          "What ON CLUSTER returns. With throw, it returns a row for each host, and fails"
+              + " if a host fails or distributed_ddl_task_timeout passes. With none, it fails in"
+              + " the same cases, but returns no rows. With null_status_on_timeout, it does not"
+              + " fail at the timeout, and unfinished hosts get the status NULL. With"
+              + " never_throw, neither the timeout nor a host's error makes it fail, and the"
+              + " host's row shows the error. The values that end in _only_active do not wait"
+              + " for hosts that are offline.");
   public static final SettingKey<Long> DISTRIBUTED_DDL_ENTRY_FORMAT_VERSION =
       KEYS.count(
           "distributed_ddl_entry_format_version",

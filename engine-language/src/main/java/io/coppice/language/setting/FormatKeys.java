@@ -414,8 +414,9 @@ public final class FormatKeys {
               "format_custom_escaping_rule",
               "EscapingRule",
               "Escaped|Quoted|CSV|JSON|Raw|XML|None",
-              "How the format CustomSeparated escapes its fields: Escaped as in TSV, Quoted"
-                  + " as in Values, CSV, JSON, or Raw for not at all. XML and None are refused.")
+              "How the format CustomSeparated escapes its fields. Escaped follows the"
+                  + " format TSV, and Quoted follows the format Values. CSV and JSON follow the"
+                  + " formats with these names. Raw escapes nothing. XML and None are refused.")
           .with(ANY_CASE);
 
   public static final SettingKey<String> FORMAT_CUSTOM_FIELD_DELIMITER =
@@ -471,12 +472,13 @@ public final class FormatKeys {
               false,
               "Chooses the rules by which the columns of files are inferred: 1 means the"
                   + " former rules, and 0 the present ones. While the setting is unset, a SELECT"
-                  + " normally uses the present rules, but a stored view and most INSERTs use the"
-                  + " former ones, so that they keep giving the same values after an upgrade. The"
-                  + " former rules guess headers from the first file alone, and parse later files"
-                  + " with the first file's types. They infer a number for a directory named"
-                  + " id=007 and for Parquet's type TIME. They infer a string for the texts NaN"
-                  + " and 15.03.2024.")
+                  + " normally uses the present rules. A stored view and most INSERTs then use"
+                  + " the former rules, so that they keep giving the same values after an"
+                  + " upgrade. The former rules guess headers from the first file alone, and"
+                  + " parse later files with the first file's types. They read Parquet's type"
+                  + " TIME as a number, and the texts NaN and 15.03.2024 as strings. A directory"
+                  + " named id=007 gives its files a column id, which the former rules read as"
+                  + " the number 7.")
           .with(SettingKey.Trait.OWN, SettingKey.Trait.CHANGES_CLAUSES);
 
   public static final SettingKey<Boolean> COPPICE_INFER_STANDARD_TIMES =
@@ -493,9 +495,10 @@ public final class FormatKeys {
       KEYS.flag(
               "coppice_require_values",
               false,
-              "Input that lacks a value for a NOT NULL column without a DEFAULT is an error."
-                  + " Missing arrays, maps and tuples are allowed, except for arrays of a standard"
-                  + " type such as TEXT[]. standard_sql turns this on for INSERT.")
+              "Input that lacks a value for a NOT NULL column without a DEFAULT is an"
+                  + " error. The input may still omit an Array, Map or Tuple column. But it may"
+                  + " not omit an array that was declared in the syntax of standard SQL, such as"
+                  + " TEXT[]. standard_sql turns this on for INSERT.")
           .with(SettingKey.Trait.OWN);
 
   public static final SettingKey<Long> OUTPUT_FORMAT_PARQUET_DATA_PAGE_SIZE =

@@ -216,8 +216,10 @@ public final class InsertKeys {
       KEYS.text(
               "coppice_block_identities",
               "",
-              "Internal: further deduplication ids of those blocks that a Distributed table"
-                  + " sends, which a shard prefers to coppice_block_ids. Do not set it.")
+              "Internal: a second deduplication id for the blocks that a Distributed"
+                  + " table sends to a shard. Unlike the id in coppice_block_ids, this id also"
+                  + " covers the names and types of the columns. The shard looks for both ids to"
+                  + " recognize a retry, and normally stores this one. Do not set it.")
           .with(SENT_WITH_ROWS, OWN);
   public static final SettingKey<String> COPPICE_BLOCK_CLAIMS =
       KEYS.text(

@@ -9,11 +9,12 @@ public final class MergeKeys {
           "merge_selector_algorithm",
           "MergeSelectorAlgorithm",
           "Simple|StochasticSimple|Trivial|Manual",
-          "How the parts for a merge are chosen. Simple takes the neighbouring parts"
-              + " whose merge costs least for each part that it removes. StochasticSimple adds"
+          "How the parts for a merge are chosen. Simple prefers the neighbouring parts"
+              + " whose merge removes many parts and rewrites few bytes. StochasticSimple adds"
               + " some chance to that choice. Trivial merges ten neighbouring parts at a time."
-              + " Manual chooses no ordinary merges, because Coppice lacks the statement"
-              + " SYSTEM SCHEDULE MERGE that would name them.");
+              + " With Manual, the table does not merge parts just to reduce their number. In"
+              + " ClickHouse you would request such merges with SYSTEM SCHEDULE MERGE, but"
+              + " Coppice lacks that statement.");
   public static final SettingKey<Double> MERGE_SELECTOR_BASE =
       KEYS.float32(
           "merge_selector_base",
@@ -205,8 +206,10 @@ public final class MergeKeys {
       KEYS.flag(
               "allow_wrapped_averages",
               false,
-              "Merges and FINAL combine states of avg and deltaSumTimestamp even if the sum"
-                  + " overflows or cannot be known, which gives wrong values. With 0, they fail.")
+              "Lets merges and FINAL combine aggregate states in two cases that give"
+                  + " wrong values. The first is states of avg whose sum overflows. The second"
+                  + " is states of deltaSumTimestamp whose time ranges overlap. With 0, the"
+                  + " merge or the query fails in these cases.")
           .with(SettingKey.Trait.OWN);
 
   private MergeKeys() {}

@@ -128,8 +128,11 @@ public final class PartKeys {
           "object_serialization_version",
           "MergeTreeObjectSerializationVersion",
           "v3|v1|v2",
-          "The version of the format in which a JSON column stores its list of paths."
-              + " Before v3, all paths without a column of their own are in one map.");
+          "The version of the format in which a part stores a JSON column. Up to"
+              + " max_dynamic_paths paths of the documents get files of their own. v1 and v2"
+              + " store all other paths in one map. With v3,"
+              + " object_shared_data_serialization_version chooses how the other paths are"
+              + " stored.");
   public static final SettingKey<String> OBJECT_SHARED_DATA_SERIALIZATION_VERSION =
       KEYS.choice(
           "object_shared_data_serialization_version",

@@ -27,12 +27,12 @@ public final class TypeKeys {
               "FunctionRules",
               "current|former|throw",
               "Chooses between the corrected and the former behaviour of some functions."
-                  + " With former, CAST to DateTime drops the value's time zone, and"
-                  + " toUnixTimestamp wraps around outside the years 1970 to 2105. Aggregate"
-                  + " functions count the NULL of a Variant or Dynamic as a value. And where a"
-                  + " tuple or array should be NULL, the result is one that holds default values."
-                  + " With throw, a call fails if current and former could give different"
-                  + " results, which helps to find such calls.")
+                  + " The value throw makes a call fail if the two could give different results,"
+                  + " which helps to find such calls. The value former has four effects. First,"
+                  + " CAST to DateTime drops the value's time zone. Second, toUnixTimestamp"
+                  + " wraps around outside the years 1970 to 2105. Third, aggregate functions"
+                  + " count the NULL of a Variant or Dynamic as a value. Fourth, a tuple or"
+                  + " array that should be NULL holds default values instead.")
           .with(SettingKey.Trait.OWN, SettingKey.Trait.CHANGES_CLAUSES);
 
   public static final SettingKey<Boolean> CAST_STRING_TO_VARIANT_USE_INFERENCE =
