@@ -242,9 +242,9 @@ final class BackupActions {
               .anyMatch(one -> one.startsWith(place + ",") && !one.equals(scope))) {
         throw new Abandoned("a RESTORE of a partition resumes another one");
       }
-      if (table.mayLack(Row::active)) {
-        table.changeIds(id -> true, InsertId.Use::uncertain);
-      }
+      table.changeIds(
+          id -> table.mayLack(row -> row.active() && row.partition() == id.partition()),
+          InsertId.Use::uncertain);
       table.restores.add(place); // it stays unfinished if it fails, also with nothing to add
       return;
     }
