@@ -471,14 +471,14 @@ public final class FormatKeys {
               "coppice_former_schema_inference",
               false,
               "Chooses the rules by which the columns of files are inferred: 1 means the"
-                  + " former rules, and 0 the present ones. While the setting is unset, a SELECT"
-                  + " normally uses the present rules. A stored view and most INSERTs then use"
-                  + " the former rules, so that they keep giving the same values after an"
-                  + " upgrade. The former rules guess headers from the first file alone, and"
-                  + " parse later files with the first file's types. They read Parquet's type"
-                  + " TIME as a number, and the texts NaN and 15.03.2024 as strings. A directory"
-                  + " named id=007 gives its files a column id, which the former rules read as"
-                  + " the number 7.")
+                  + " former rules, and 0 the present ones. Leaving it unset is not the same as"
+                  + " setting it to 0. If it is unset, a SELECT normally uses the present rules,"
+                  + " but stored views and most INSERTs use the former rules. That keeps their"
+                  + " values the same after an upgrade. The former rules guess headers from the"
+                  + " first file alone, and parse later files with the first file's types. They"
+                  + " read Parquet's type TIME as a number, and the texts NaN and 15.03.2024 as"
+                  + " strings. A directory named id=007 gives its files a column id, which the"
+                  + " former rules read as the number 7.")
           .with(SettingKey.Trait.OWN, SettingKey.Trait.CHANGES_CLAUSES);
 
   public static final SettingKey<Boolean> COPPICE_INFER_STANDARD_TIMES =

@@ -27,12 +27,13 @@ public final class TypeKeys {
               "FunctionRules",
               "current|former|throw",
               "Chooses between the corrected and the former behaviour of some functions."
-                  + " The value throw makes a call fail if the two could give different results,"
-                  + " which helps to find such calls. The value former has four effects. First,"
-                  + " CAST to DateTime drops the value's time zone. Second, toUnixTimestamp"
-                  + " wraps around outside the years 1970 to 2105. Third, aggregate functions"
-                  + " count the NULL of a Variant or Dynamic as a value. Fourth, a tuple or"
-                  + " array that should be NULL holds default values instead.")
+                  + " With 'throw', a call fails if the two could give different results, which"
+                  + " helps to find such calls. With 'former', four things change. First, CAST to"
+                  + " DateTime drops the value's time zone. Second, toUnixTimestamp wraps around"
+                  + " outside the years 1970 to 2105. Third, aggregate functions count the NULL"
+                  + " of a Variant or Dynamic as a value. Fourth, a tuple or array gets default"
+                  + " values in place of NULL. For example, multiplying a tuple by NULL gives"
+                  + " zeros.")
           .with(SettingKey.Trait.OWN, SettingKey.Trait.CHANGES_CLAUSES);
 
   public static final SettingKey<Boolean> CAST_STRING_TO_VARIANT_USE_INFERENCE =
