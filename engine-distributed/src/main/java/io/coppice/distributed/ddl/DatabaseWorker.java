@@ -548,9 +548,9 @@ final class DatabaseWorker {
             table ->
                 EngineException.of(
                     ErrorCode.DATABASE_REPLICATION_FAILED,
-                    "table %s cannot follow a statement of the database's log, so later"
-                        + " statements wait; the table keeps its rows. To go on, run SYSTEM"
-                        + " RESTORE DATABASE REPLICA %s on this server. That moves the table to"
+                    "this server cannot apply a statement of the database's log to table %s, so later"
+                        + " statements wait. No rows are lost. To go on, run SYSTEM"
+                        + " RESTORE DATABASE REPLICA %s on this server. That moves the table with its rows to"
                         + " %s_broken_tables, and an empty table takes its name. Correct the rows"
                         + " and the definition in the moved table, then bring the rows back with"
                         + " ATTACH PARTITION ALL FROM, or with INSERT SELECT if the key is unique."

@@ -126,8 +126,7 @@ public final class ChangeKeys {
           "Whether DELETE FROM runs a mutation or writes a patch part. alter_update runs a"
               + " mutation. lightweight_update writes a patch part if the table allows that, and"
               + " otherwise runs a mutation. lightweight_update_force writes a patch part or"
-              + " fails. The listed default applies only if you set it explicitly. While the"
-              + " setting is unset, a DELETE of few rows in a non-replicated table usually writes"
+              + " fails. The listed default is ClickHouse's, and Coppice acts otherwise until you set a value: a DELETE of few rows in a non-replicated table usually writes"
               + " a patch part, and a larger DELETE runs a mutation.");
   public static final SettingKey<Boolean> OPTIMIZE_SKIP_MERGED_PARTITIONS =
       KEYS.flag(

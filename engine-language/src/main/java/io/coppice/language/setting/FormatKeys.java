@@ -114,8 +114,7 @@ public final class FormatKeys {
       KEYS.flag(
           "input_format_tsv_crlf_end_of_line",
           false,
-          "Lines of TSV may end with carriage return and line feed. The listed default"
-              + " applies only if you set it explicitly. While the setting is unset, Coppice"
+          "Lines of TSV may end with carriage return and line feed. The listed default is ClickHouse's, and Coppice acts otherwise until you set a value: Coppice"
               + " detects the line ending from the first lines.");
   public static final SettingKey<Boolean> INPUT_FORMAT_TSV_EMPTY_AS_DEFAULT =
       KEYS.flag(
@@ -241,9 +240,7 @@ public final class FormatKeys {
               "DateTimeInputFormat",
               "best_effort|basic|best_effort_us",
               "How an ambiguous date such as 03/04/2024 is read: best_effort takes the day"
-                  + " first, best_effort_us takes the month first, and basic refuses it. The"
-                  + " listed default applies only if you set it explicitly. While the setting is"
-                  + " unset, an ambiguous date is refused. A date that is not ambiguous is read"
+                  + " first, best_effort_us takes the month first, and basic refuses it. The listed default is ClickHouse's, and Coppice acts otherwise until you set a value: an ambiguous date is refused. A date that is not ambiguous is read"
                   + " with any of the three values.")
           .with(CHANGES_VALUES, DIFFERS_IF_STATED);
   public static final SettingKey<String> DATE_TIME_OUTPUT_FORMAT =
@@ -451,9 +448,7 @@ public final class FormatKeys {
       KEYS.count(
           "input_format_max_rows_to_read_for_schema_inference",
           25000,
-          "The number of lines from which the types of text input are inferred. The"
-              + " listed default applies only if you set it explicitly. While the setting is"
-              + " unset, the sample is the first 1 MiB of the input. If you set it, the sample"
+          "The number of lines from which the types of text input are inferred. The listed default is ClickHouse's, and Coppice acts otherwise until you set a value: the sample is the first 1 MiB of the input. If you set it, the sample"
               + " grows until it has this many lines, or reaches"
               + " input_format_max_bytes_to_read_for_schema_inference.");
 
@@ -515,8 +510,7 @@ public final class FormatKeys {
           "output_format_parquet_write_bloom_filter",
           true,
           "Parquet files get Bloom filters, of up to 1 MiB for each column of a row"
-              + " group. The listed default applies only if you set it explicitly. While the"
-              + " setting is unset, no Bloom filters are written.");
+              + " group. The listed default is ClickHouse's, and Coppice acts otherwise until you set a value: no Bloom filters are written.");
 
   public static final SettingKey<Boolean> INPUT_FORMAT_CUSTOM_DETECT_HEADER =
       KEYS.flag(

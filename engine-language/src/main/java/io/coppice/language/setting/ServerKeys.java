@@ -29,8 +29,7 @@ public final class ServerKeys {
               "LogQueriesType",
               "QUERY_START|QUERY_FINISH|EXCEPTION_BEFORE_START|EXCEPTION_WHILE_PROCESSING",
               "Which of a statement's rows system.query_log shows: those of this type, and"
-                  + " of the types listed after it. The listed default applies only if you set it"
-                  + " explicitly. While the setting is unset, it acts as QUERY_FINISH, so there"
+                  + " of the types listed after it. The listed default is ClickHouse's, and Coppice acts otherwise until you set a value: it acts as QUERY_FINISH, so there"
                   + " are no QueryStart rows.")
           .with(SettingKey.Trait.READONLY_MAY_CHANGE);
   public static final SettingKey<Duration> RECEIVE_TIMEOUT =

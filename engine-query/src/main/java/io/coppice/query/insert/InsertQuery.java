@@ -260,7 +260,7 @@ public final class InsertQuery {
           "the column types that are inferred from the files have changed in this"
               + " release, and the target table fits neither set of rules: its column %s needs"
               + " the new types, and its column %s the former types; give the table function a"
-              + " structure, or choose the rules with %s = 0 or 1",
+              + " structure that lists the types. Or set %s to 0 for the new types, or to 1 for the former ones, and accept that one of the two columns is converted",
           needing.get(),
           keeping.get(),
           FormatKeys.COPPICE_FORMER_SCHEMA_INFERENCE.name());

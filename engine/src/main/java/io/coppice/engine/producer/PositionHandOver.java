@@ -311,11 +311,7 @@ public final class PositionHandOver {
                 throw EngineException.of(
                     ErrorCode.BAD_ARGUMENTS,
                     "can't copy producer positions to table %s: it already has producers"
-                        + " with the names %s, so it would drop rows of the copied ones as"
-                        + " duplicates. Let the copied producers write under new names, and"
-                        + " remove the old names at their source with SYSTEM DROP PRODUCER. If"
-                        + " a name means the same producer in both tables, set its position in"
-                        + " both with SYSTEM SET PRODUCER",
+                        + " with the names %s. It would mix up two producers with one name, and skip new rows as duplicates. If they are different producers, give those of the source table other names, and run SYSTEM DROP PRODUCER on the source table for their former names. If they are the same producers, give both tables the same position with SYSTEM SET PRODUCER. Then repeat the statement",
                     table.name().text(),
                     conflicts);
               }
