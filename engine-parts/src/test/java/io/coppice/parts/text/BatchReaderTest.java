@@ -258,7 +258,7 @@ class BatchReaderTest {
         "a DateTime64(9)",
         "2299-01-01 00:00:00\n",
         ErrorCode.DECIMAL_OVERFLOW,
-        "64 bits");
+        "within the range of its DateTime64");
     refused(DataFormat.TSV, "a UUID", "x\n", ErrorCode.CANNOT_PARSE_UUID, "a UUID");
     refused(DataFormat.TSV, "a IPv4", "1.2.3.256\n", ErrorCode.CANNOT_PARSE_IPV4, "1.2.3.256");
     refused(DataFormat.TSV, "a IPv6", "1::2::3\n", ErrorCode.CANNOT_PARSE_IPV6, "1::2::3");
