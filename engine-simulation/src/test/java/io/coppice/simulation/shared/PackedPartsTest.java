@@ -184,9 +184,11 @@ class PackedPartsTest {
   @Tag("extended")
   void powerCutsThroughoutAJoinAndAMutationLoseNothing() {
     late.sql(CREATE);
+    late.stop(); // or it could do most of its work before the first cut
     writer.start();
     writer.sql("ALTER TABLE t UPDATE b = concat(b, 'y') WHERE 1 SETTINGS mutations_sync = 0");
     writer.stop();
+    late.start();
     int cuts = 0;
     for (boolean cut = true; cut; cuts++) {
       SimDisk disk = late.disk();
