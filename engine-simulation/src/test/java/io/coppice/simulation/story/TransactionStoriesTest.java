@@ -1052,6 +1052,7 @@ class TransactionStoriesTest extends TwoReplicas {
       refused(ErrorCode.SERIALIZATION_ERROR, () -> client.sql("COMMIT"));
     }
     world.check();
+    b.sql("SYSTEM SYNC REPLICA t"); // a transaction is shown a moment after its last fetch
     assertThat(b.sql("SELECT sum(w), sum(v) FROM t")).containsExactly("10\t20");
   }
 
