@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
@@ -94,14 +95,19 @@ record Change(
 
   /** Removes the rows in reach, and their ids. */
   void drop(ModelTable table) {
+    takeOut(table, row -> Row.GONE);
+  }
+
+  /** Takes the rows in reach to another place, and removes their ids. */
+  void takeOut(ModelTable table, UnaryOperator<Row> taken) {
     if (table.shared && !acknowledged() && call().partition().isEmpty() && either()) {
-      // A shared table drops one partition after another, so an error may leave the second.
-      table.remove(reach().and(row -> row.partition() == 0));
+      // A shared table takes one partition after another, so an error may leave the second.
+      table.move(reach().and(row -> row.partition() == 0), row -> List.of(taken.apply(row)));
       table.hasDropped = true;
       table.changeIds(id -> true, InsertId.Use::uncertain);
       return;
     }
-    table.remove(reach());
+    table.move(reach(), row -> List.of(taken.apply(row)));
     forgetIds(table);
   }
 

@@ -202,8 +202,9 @@ final class PartActions {
   }
 
   private static void detach(Change change) {
-    change.table().move(change.reach(), row -> List.of(row.at(DETACHED + change.step().number())));
-    detaching(change, change.acknowledged(), () -> change.forgetIds(change.table()));
+    String place = DETACHED + change.step().number();
+    detaching(
+        change, change.acknowledged(), () -> change.takeOut(change.table(), row -> row.at(place)));
   }
 
   /** Keeps the ids that a DETACH takes out of the table. */
