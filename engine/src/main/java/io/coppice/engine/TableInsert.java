@@ -16,6 +16,7 @@ import io.coppice.engine.insert.FormerOrigin;
 import io.coppice.engine.insert.InsertIds;
 import io.coppice.engine.insert.PartIds;
 import io.coppice.engine.insert.PlainCommit;
+import io.coppice.engine.insert.ReplicaIds;
 import io.coppice.engine.runtime.Cleanup;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.name.PartName;
@@ -147,12 +148,10 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
     }
 
     /**
-     * Throws if a different insert with the same token makes the table drop only some parts. A
-     * plain table checks that within its commit.
-     *
-     * @param stored whether the others have been stored
+     * Throws if a different insert with the same token makes the table drop only some parts. Every
+     * commit checks that too, but a replica has taken the token's claims by then.
      */
-    default void requireWholeToken(List<PartIds> parts, boolean stored) {}
+    default void requireWholeToken(List<PartIds> parts) {}
 
     /** Whether a {@link FinishedAttempt} has stored the rows of a token for good. */
     default boolean hasFinished(String token, List<PartIdentity> parts) {
@@ -616,6 +615,7 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
       // Views may lack rows of an attempt that the table has finished.
       Optional<String> own = sizedToken(sourceHolders).filter(any -> views().isEmpty());
       if (e.code() != ErrorCode.DUPLICATE_DATA_PART
+          || e instanceof ReplicaIds.HalfStored
           || own.isEmpty()
           || !commit.hasFinished(own.get(), builder.identities())) {
         throw e;
@@ -639,7 +639,7 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
     // A single part is stored or dropped whole, so it needs no question beforehand.
     EarlierAttempts earlier =
         ids.size() > 1 && mayConflict() ? requireNoConflict(ids, false) : EarlierAttempts.UNKNOWN;
-    commit.requireWholeToken(ids, false);
+    commit.requireWholeToken(ids);
     ids = keepWholeBlocks(written, ids, earlier);
     boolean joined =
         earlier.isCertain() && !earlier.hasRows() && !commit.plain() && !wholeBlocks.isEmpty();
@@ -661,9 +661,6 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
                     : List.of(),
                 sizes().map(this::besideViews)));
     InsertResult result = committed.counted(written, statistics);
-    if (result.rows() > 0 && result.duplicateRows() > 0) {
-      commit.requireWholeToken(ids, true);
-    }
     if ((committed.parts().stream().anyMatch(Objects::isNull) || !leftOut.isEmpty())
         && mayConflict()) {
       if (guarded) {

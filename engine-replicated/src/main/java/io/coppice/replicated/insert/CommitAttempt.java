@@ -250,14 +250,23 @@ final class CommitAttempt implements AutoCloseable {
     return Znodes.answered(result);
   }
 
+  /** Whether one multi can commit all placed parts. */
+  boolean fitsOneRequest() {
+    List<Op> ops = transactions.stream().flatMap(List::stream).toList();
+    return requestBytes(List.of(this), ops) <= tenure.session().requestLimitBytes();
+  }
+
+  private static long requestBytes(List<CommitAttempt> attempts, List<Op> ops) {
+    return ops.stream().mapToLong(Op::sizeBytes).sum()
+        + attempts.stream()
+            .flatMap(one -> one.tenure.preamble(ops).stream())
+            .mapToLong(Op::sizeBytes)
+            .sum();
+  }
+
   private static void requireFit(List<CommitAttempt> attempts, List<Op> ops) {
     Tenure first = attempts.get(0).tenure;
-    long sizeBytes =
-        ops.stream().mapToLong(Op::sizeBytes).sum()
-            + attempts.stream()
-                .flatMap(one -> one.tenure.preamble(ops).stream())
-                .mapToLong(Op::sizeBytes)
-                .sum();
+    long sizeBytes = requestBytes(attempts, ops);
     if (sizeBytes > first.session().requestLimitBytes()) {
       throw first
           .replica()

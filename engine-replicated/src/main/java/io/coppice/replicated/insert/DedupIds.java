@@ -380,6 +380,7 @@ public final class DedupIds {
   private static List<Op> marks(
       TablePaths table, Map<String, Znode> all, List<MovedParts.Origin> lost) {
     Map<String, Znode> ids = CompanionIds.ofGroups(all);
+    ids.entrySet().removeIf(id -> standsAlone(id.getKey(), id.getValue()));
     Set<Group> struck = new HashSet<>();
     Map<Group, String> survivors = new LinkedHashMap<>();
     ids.forEach(
@@ -418,6 +419,16 @@ public final class DedupIds {
     static Group of(String id, Znode node) {
       return new Group(node.createdZxid(), isOfTransaction(node) ? partitionOf(id) : "");
     }
+  }
+
+  /**
+   * Whether every retry has the same rows for an id, so that it can bring the id's part back alone.
+   * Such parts share a commit only to store a token whole.
+   */
+  private static boolean standsAlone(String id, Znode node) {
+    return !partitionOf(id).equals(ANY_PARTITION)
+        && !isOfTransaction(node)
+        && BlockNote.in(node.text()).filter(note -> !note.whole()).isPresent();
   }
 
   private static boolean isOfTransaction(Znode id) {
@@ -465,7 +476,7 @@ public final class DedupIds {
   }
 
   /** Whether another part of the commit that wrote an id is lost. */
-  static boolean isOfPartlyLost(Znode id) {
+  public static boolean isOfPartlyLost(Znode id) {
     return id.version() > 0;
   }
 

@@ -50,8 +50,9 @@ import java.util.stream.IntStream;
  * <p>A steady writer has its number from {@link ReservedNumbers}, and needs only the second.
  *
  * <p>Each part is committed by itself, as in ClickHouse: after an error some may be in the table,
- * and the same insert again adds the others. {@link JointCommit} makes the same {@link
- * CommitAttempt}s for a transaction. Confined to one thread, used once.
+ * and the same insert again adds the others. {@link #joining} and {@link #together} commit several
+ * parts at once. {@link JointCommit} makes the same {@link CommitAttempt}s for a transaction.
+ * Confined to one thread, used once.
  */
 public final class InsertCommit {
   /** What to do about an insert in doubt. A restore loses the deduplication ids. */
@@ -76,6 +77,15 @@ public final class InsertCommit {
 
   /** The places of parts that are committed in one transaction, for each such group. */
   private Collection<List<Integer>> groups = List.of();
+
+  private Optional<IdCheck> idCheck = Optional.empty();
+
+  /** How the parts of an attempt reach the coordinator. */
+  private enum Sending {
+    EACH,
+    TOGETHER,
+    TOGETHER_IF_THEY_FIT
+  }
 
   /**
    * What became of a part.
@@ -110,6 +120,17 @@ public final class InsertCommit {
     NewPart run(NewPart part) throws IOException;
   }
 
+  /** Judges the ids that an insert has found in the table. It throws to refuse the insert. */
+  public interface IdCheck {
+    /**
+     * Returns whether the parts without such ids are still to be committed.
+     *
+     * @param texts of the ids, by their paths below the table's
+     * @param stored whether the insert has committed some parts already
+     */
+    boolean run(Map<String, String> texts, boolean stored);
+  }
+
   /**
    * The failure of a {@link TypeCheck} before any part was committed, or the refusal of a token.
    * Inserts that share the parts may be repeated one by one.
@@ -117,7 +138,7 @@ public final class InsertCommit {
   public static final class Unfit extends EngineException {
     private static final long serialVersionUID = 1;
 
-    Unfit(EngineException cause) {
+    public Unfit(EngineException cause) {
       super(cause.code(), cause.getMessage(), cause);
     }
   }
@@ -160,6 +181,16 @@ public final class InsertCommit {
   }
 
   /**
+   * Commits all new parts in one transaction, so that no other statement comes between the check of
+   * the ids and the commit. The check runs only after several commits if the parts exceed one
+   * request, are {@link #joining} groups, or go in line for their quorum.
+   */
+  public InsertCommit together(IdCheck check) {
+    idCheck = Optional.of(check);
+    return this;
+  }
+
+  /**
    * Commits parts.
    *
    * @throws EngineException TABLE_IS_READ_ONLY; TOO_FEW_LIVE_REPLICAS and
@@ -178,6 +209,7 @@ public final class InsertCommit {
         together.forEach(this::expectQuorum);
         quorum.await();
       }
+      checkIds();
     } catch (EngineException e) {
       boolean givenUp =
           e.code() == ErrorCode.QUERY_WAS_CANCELLED || e.code() == ErrorCode.TIMEOUT_EXCEEDED;
@@ -326,11 +358,27 @@ public final class InsertCommit {
 
   /** Later rows replace earlier ones in some engines, so a group waits for the parts before it. */
   private void commitInOrder(List<PartCommit> slices) {
-    for (List<Integer> group : groups) {
-      commit(slices.subList(0, group.get(0)), false);
-      commit(group.stream().map(slices::get).toList(), true);
+    // Groups that shared a commit would count as one group from then on.
+    boolean together = idCheck.isPresent() && groups.isEmpty() && !quorum.inLine();
+    if (together && commit(slices, Sending.TOGETHER_IF_THEY_FIT)) {
+      return;
     }
-    commit(slices, !markings.isEmpty());
+    for (List<Integer> group : groups) {
+      commit(slices.subList(0, group.get(0)), Sending.EACH);
+      commit(group.stream().map(slices::get).toList(), Sending.TOGETHER);
+    }
+    commit(slices, markings.isEmpty() ? Sending.EACH : Sending.TOGETHER);
+  }
+
+  /** Returns whether the open parts are still to be committed. */
+  private boolean checkIds() {
+    if (idCheck.isEmpty()) {
+      return true;
+    }
+    Map<String, String> texts = new LinkedHashMap<>();
+    all.forEach(one -> texts.putAll(one.known));
+    return texts.isEmpty()
+        || idCheck.get().run(texts, all.stream().anyMatch(one -> one.taken().isPresent()));
   }
 
   /** Only a written id stands for its whole group: earlier releases commit part by part. */
@@ -364,17 +412,23 @@ public final class InsertCommit {
     }
   }
 
-  private void commit(List<PartCommit> slices, boolean atomic) {
+  /** Returns false if the parts do not fit into one request, and none was sent. */
+  private boolean commit(List<PartCommit> slices, Sending sending) {
     for (int attempt = 0; slices.stream().anyMatch(PartCommit::open); attempt++) {
       if (attempt == Znodes.MOST_ATTEMPTS) {
         throw Znodes.overtaken("commit a part of " + replica);
       }
       try {
         prepareQuorum();
-        tenures.during(
-            tenure -> attempt(tenure, slices.stream().filter(PartCommit::open).toList(), atomic));
-        if (atomic) {
+        if (!tenures.during(
+            tenure ->
+                attempt(tenure, slices.stream().filter(PartCommit::open).toList(), sending))) {
+          return false;
+        }
+        if (sending == Sending.TOGETHER) {
           shareKnown(slices);
+        } else if (sending == Sending.TOGETHER_IF_THEY_FIT && !checkIds()) {
+          break;
         }
       } catch (SessionLostException e) {
         boolean back = awaitTenure();
@@ -390,15 +444,20 @@ public final class InsertCommit {
         }
       }
     }
+    return true;
   }
 
-  private Void attempt(Tenure tenure, List<PartCommit> slices, boolean atomic) throws IOException {
+  private boolean attempt(Tenure tenure, List<PartCommit> slices, Sending sending)
+      throws IOException {
+    boolean atomic = sending != Sending.EACH;
     CommitAttempt attempt = begin(tenure, slices);
     try (attempt) {
       attempt.number();
       boolean ready = atomic ? attempt.unnumbered().isEmpty() : !attempt.names().isEmpty();
       if (ready && attempt.place(entryId)) {
-        if (atomic) {
+        if (sending == Sending.TOGETHER_IF_THEY_FIT && !attempt.fitsOneRequest()) {
+          return false;
+        } else if (atomic) {
           CommitAttempt.sendTogether(List.of(attempt), List.of());
         } else {
           attempt.sendEach();
@@ -410,7 +469,7 @@ public final class InsertCommit {
     // A part with a reserved number has not looked for its ids, and its group must wait for it.
     boolean whole = atomic && !attempt.unnumbered().isEmpty();
     conclude(tenure, attempt, whole ? slices : attempt.unnumbered());
-    return null;
+    return true;
   }
 
   /** Begins an attempt. It may wait for an ALTER or a backup. */

@@ -21,6 +21,8 @@ import java.util.Set;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Two servers send one token with its rows in two orders or block sizes, to two replicas of a
@@ -34,7 +36,12 @@ class SplitClaimsTest {
       "INSERT INTO d SETTINGS insert_deduplication_token = 'a', max_block_size = 4, min_insert_block_size_rows = 4, distributed_foreground_insert = %s SELECT number FROM numbers(12) ORDER BY number %s";
   private static final String SIZED =
       "INSERT INTO t SETTINGS insert_deduplication_token = 'a', max_block_size = %s, min_insert_block_size_rows = %<s SELECT number FROM numbers(12)";
-  private static final String COUNTS = "SELECT toInt64(count()), toInt64(uniqExact(k)) FROM t";
+
+  /** Only a claim guards these rows. The commit of several partitions checks their token too. */
+  private static final String SIZED_IN_ONE_PARTITION = SIZED.replace("INTO t", "INTO whole");
+
+  private static final String COUNTS =
+      "SELECT toInt64(count()), toInt64(uniqExact(k)) FROM (SELECT k FROM t UNION ALL SELECT k FROM whole)";
 
   @Test
   void oneOfTwoOrdersIsStored() {
@@ -44,16 +51,18 @@ class SplitClaimsTest {
                 race(seed, same -> same, INSERT.formatted(1, "ASC"), INSERT.formatted(1, "DESC")));
   }
 
-  @Test
-  void oneOfTwoBlockSizesIsStored() {
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void oneOfTwoBlockSizesIsStored(boolean partitioned) {
+    String insert = partitioned ? SIZED : SIZED_IN_ONE_PARTITION;
     Seeds.until(Seeds.count(6, 60), () -> true)
         .forEach(
             seed ->
                 race(
                     seed,
                     same -> same,
-                    SIZED.formatted(4),
-                    SIZED.formatted(seed % 2 == 0 ? 5 : 12)));
+                    insert.formatted(4),
+                    insert.formatted(seed % 2 == 0 ? 5 : 12)));
   }
 
   @Test
@@ -102,7 +111,13 @@ class SplitClaimsTest {
 
   @Test
   void aTableThatRecordsNoSizesIsCaught() {
-    assertThatThrownBy(() -> race(1, WithoutClaims::new, SIZED.formatted(2), SIZED.formatted(6)))
+    assertThatThrownBy(
+            () ->
+                race(
+                    1,
+                    WithoutClaims::new,
+                    SIZED_IN_ONE_PARTITION.formatted(6),
+                    SIZED_IN_ONE_PARTITION.formatted(2)))
         .hasMessageContaining("rows of the shard");
   }
 
@@ -184,6 +199,8 @@ class SplitClaimsTest {
     machine.sql(
         "CREATE TABLE t (k Int64) ENGINE = ReplicatedMergeTree('/t', '{replica}') PARTITION BY intDiv(k, 6) ORDER BY k "
             + settings);
+    machine.sql(
+        "CREATE TABLE whole (k Int64) ENGINE = ReplicatedMergeTree('/whole', '{replica}') ORDER BY k");
     machine.sql("CREATE TABLE d (k Int64) ENGINE = Distributed(c, default, t)");
     return machine;
   }
@@ -210,7 +227,7 @@ class SplitClaimsTest {
           .as("rows of the shard, seed %d", seed)
           .containsExactly("%s\t%<s".formatted(stored.get(0) ? 12 : otherRows));
       // A table drops other sizes of a finished insert, and fewer rows once their ids are there.
-      if (otherRows == 12 && one.startsWith("INSERT INTO t ")) {
+      if (otherRows == 12 && !one.startsWith("INSERT INTO d ")) {
         assertThat(stored).as("seed %d", seed).contains(true);
       } else if (otherRows == 12 || !stored.get(0)) {
         assertThat(stored).as("seed %d", seed).containsExactlyInAnyOrder(true, false);

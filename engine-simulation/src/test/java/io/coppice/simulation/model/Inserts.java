@@ -339,14 +339,8 @@ final class Inserts {
    * the same token, and rows that cancel each other may leave no id.
    */
   private static boolean isDroppedWhole(
-      Change change, Map<InsertId, InsertId.Use> others, List<Map<String, Long>> sent) {
+      Change change, Map<InsertId, InsertId.Use> others, List<Map<String, Long>> rows) {
     ModelTable table = change.table();
-    // A replica checks the token before its commits. If a paused insert then finds some of the
-    // ids gone, it stores those partitions, and fails.
-    List<Map<String, Long>> rows =
-        change.step().piece().isPresent() && table.replicated() && !change.completes()
-            ? sent.stream().filter(row -> isInStep(change, row)).toList()
-            : sent;
     List<InsertId> met =
         others.keySet().stream()
             .filter(

@@ -14,7 +14,6 @@ final class Refusals {
   private static final Pattern UNKNOWN_OUTCOME =
       Pattern.compile(
           "^(NETWORK_ERROR|KEEPER_EXCEPTION|UNKNOWN_STATUS_OF_\\w+|UNFINISHED|QUERY_WAS_CANCELLED|TIMEOUT_EXCEEDED) "
-              + "|^DUPLICATE_DATA_PART .*has stored only some partitions"
               + "|^ABORTED mutation_\\d+.txt cannot run");
 
   /** The further errors after which an insert, an ATTACH or a RESTORE may be done in part. */

@@ -31,6 +31,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -70,6 +71,9 @@ final class ReplicatedInsertBatch {
   /** The parts of each insert that has a token and several partitions. */
   private final List<List<PartIds>> tokens = new ArrayList<>();
 
+  /** The texts of the ids that the commits have found. Only a batch with such tokens needs them. */
+  private final Map<String, String> found = new HashMap<>();
+
   private final Map<String, Long> idBytes = new HashMap<>();
   private long sizeBytes;
   private int roundTrips;
@@ -90,6 +94,9 @@ final class ReplicatedInsertBatch {
       this.entry = entry;
     }
   }
+
+  /** A part that waits for its commit, and the inserts whose rows it may have. */
+  private record Built(WrittenPart written, NewPart part, List<Member> members) {}
 
   ReplicatedInsertBatch(
       AsyncInsertBatch.Key key,
@@ -225,17 +232,18 @@ final class ReplicatedInsertBatch {
   List<InsertResult> write() throws IOException {
     if (!tokens.isEmpty()) {
       ReplicaWaits.during(
-          replica.protocol(),
-          tenure -> znodes().requireWholeTokens(tenure, tokens, Map.of(), false));
+          replica.protocol(), tenure -> znodes().requireWholeTokens(tenure, tokens, Map.of()));
     }
     ClaimZnodes.take(replica.protocol().tenures(), key.settings().replicated(), claims);
     Set<String> expected = Set.copyOf(open.keySet());
     while (!open.isEmpty()) {
-      String temporary = table.temporary();
+      List<String> temporaries = new ArrayList<>();
       try {
-        write(Set.copyOf(open.values().iterator().next()), expected, temporary);
+        writeOpen(expected, temporaries);
       } finally {
-        Cleanup.run("delete " + temporary, () -> table.directory().deleteRecursively(temporary));
+        for (String temporary : temporaries) {
+          Cleanup.run("delete " + temporary, () -> table.directory().deleteRecursively(temporary));
+        }
       }
     }
     return members.stream()
@@ -262,23 +270,72 @@ final class ReplicatedInsertBatch {
     return among.stream().filter(member -> member.rows.containsKey(partition)).count() > 1;
   }
 
-  /** Commits the partitions that are to be without the same inserts. */
-  private void write(Set<Member> without, Set<String> expected, String temporary)
+  /**
+   * Writes and commits the open partitions. One stays open if the table has some of its ids.
+   *
+   * @param temporaries gets the directories that the caller must delete
+   */
+  private void writeOpen(Set<String> expected, List<String> temporaries) throws IOException {
+    List<Built> built = new ArrayList<>();
+    for (Set<Member> without : new LinkedHashSet<>(open.values())) {
+      String temporary = table.temporary();
+      temporaries.add(temporary);
+      if (!build(without, expected, temporary, built)) {
+        return;
+      }
+    }
+    InsertCommit commit = replica.commitOf(begun, key.settings().replicated());
+    if (!tokens.isEmpty()) {
+      commit.together(this::checkTokens);
+    }
+    InsertCommit.Result result = commit.run(built.stream().map(Built::part).toList());
+    roundTrips += result.roundTrips();
+    Set<String> left = new HashSet<>();
+    for (int i = 0; i < built.size(); i++) {
+      InsertCommit.Outcome outcome = result.outcomes().get(i);
+      WrittenPart written = built.get(i).written();
+      String partition = written.name().partition();
+      if (outcome.part().isPresent()) {
+        parts.add(outcome.part().get());
+        sizeBytes += written.sizeBytes();
+        table.resources().statistics().count(Event.INSERTED_ROWS, written.rowCount());
+        table.resources().statistics().count(Event.INSERTED_BYTES, written.sizeBytes());
+      } else {
+        left.add(partition);
+        built.get(i).members().forEach(one -> leaveOutIfKnown(one, partition, outcome.known()));
+      }
+    }
+    open.keySet().retainAll(left);
+  }
+
+  /** Stops the commit, because a part must be written again, and a token's parts go together. */
+  private boolean checkTokens(Map<String, String> texts, boolean stored) {
+    found.putAll(texts);
+    tokens.forEach(own -> ReplicaIds.requireWholeToken(own, found, stored || !parts.isEmpty()));
+    return false;
+  }
+
+  /**
+   * Adds the parts of the partitions that are to be without the same inserts.
+   *
+   * @return false if all parts must be written again
+   */
+  private boolean build(
+      Set<Member> without, Set<String> expected, String temporary, List<Built> built)
       throws IOException {
     List<Member> with = members.stream().filter(member -> !without.contains(member)).toList();
-    Set<String> settled =
+    Set<String> wanted =
         open.keySet().stream()
             .filter(partition -> open.get(partition).equals(without))
-            .collect(Collectors.toCollection(HashSet::new));
-    List<WrittenPart> written = new ArrayList<>();
-    List<NewPart> fresh = new ArrayList<>();
+            .collect(Collectors.toSet());
+    List<WrittenPart> written;
     try (PartBuilder builder = builder(temporary)) {
       for (Member member : with) {
         for (VectorSchemaRoot batch : member.entry.batches()) {
           builder.add(batch, false);
         }
       }
-      written.addAll(builder.finish());
+      written = List.copyOf(builder.finish());
     }
     Set<String> partitions =
         written.stream().map(part -> part.name().partition()).collect(Collectors.toSet());
@@ -291,54 +348,40 @@ final class ReplicatedInsertBatch {
           table.name().text());
     }
     if (folding
-        && settled.stream().anyMatch(one -> !partitions.contains(one) && isShared(one, with))) {
+        && wanted.stream().anyMatch(one -> !partitions.contains(one) && isShared(one, with))) {
       // Inserts that cancel each other need a part for their ids, and one of them may be a retry.
       folding = false;
-      return;
+      return false;
     }
-    written.removeIf(part -> !settled.contains(part.name().partition()));
     for (WrittenPart part : written) {
-      fresh.add(
-          replica.written(
-              temporary + "/",
-              part,
-              shape.history(),
-              header ->
-                  with.stream()
-                      .map(
-                          member ->
-                              member.ids.getOrDefault(part.name().partition(), DedupIds.Ids.NONE))
-                      .reduce(DedupIds.Ids.NONE, DedupIds.Ids::and)));
-    }
-    InsertCommit.Result result = replica.commitOf(begun, key.settings().replicated()).run(fresh);
-    roundTrips += result.roundTrips();
-    for (int i = 0; i < written.size(); i++) {
-      InsertCommit.Outcome outcome = result.outcomes().get(i);
-      String partition = written.get(i).name().partition();
-      if (outcome.part().isPresent()) {
-        parts.add(outcome.part().get());
-        sizeBytes += written.get(i).sizeBytes();
-        table.resources().statistics().count(Event.INSERTED_ROWS, written.get(i).rowCount());
-        table.resources().statistics().count(Event.INSERTED_BYTES, written.get(i).sizeBytes());
-      } else {
-        settled.remove(partition);
-        for (Member member : with) {
-          DedupIds.Ids sought = member.ids.getOrDefault(partition, DedupIds.Ids.NONE);
-          if (sought.claimant().isPresent()
-              && sought.all().stream().anyMatch(outcome.known()::containsKey)) {
-            passStaleIds(member);
-          }
-          Set<String> ofOthers = new HashSet<>(outcome.known().keySet());
-          ofOthers.removeAll(member.ofBlock);
-          member.ids.computeIfPresent(
-              partition, (any, own) -> DedupIds.withoutOtherBlocks(own, ofOthers));
-          if (member.ids.getOrDefault(partition, DedupIds.Ids.NONE).all().stream()
-              .anyMatch(outcome.known()::containsKey)) {
-            leaveOut(member, partition);
-          }
-        }
+      String partition = part.name().partition();
+      if (wanted.contains(partition)) {
+        DedupIds.Ids own =
+            with.stream()
+                .map(member -> member.ids.getOrDefault(partition, DedupIds.Ids.NONE))
+                .reduce(DedupIds.Ids.NONE, DedupIds.Ids::and);
+        built.add(
+            new Built(
+                part,
+                replica.written(temporary + "/", part, shape.history(), header -> own),
+                with));
       }
     }
-    open.keySet().removeAll(settled);
+    return true;
+  }
+
+  private void leaveOutIfKnown(Member member, String partition, Map<String, String> known) {
+    DedupIds.Ids sought = member.ids.getOrDefault(partition, DedupIds.Ids.NONE);
+    if (sought.claimant().isPresent() && sought.all().stream().anyMatch(known::containsKey)) {
+      passStaleIds(member);
+    }
+    Set<String> ofOthers = new HashSet<>(known.keySet());
+    ofOthers.removeAll(member.ofBlock);
+    member.ids.computeIfPresent(
+        partition, (any, own) -> DedupIds.withoutOtherBlocks(own, ofOthers));
+    if (member.ids.getOrDefault(partition, DedupIds.Ids.NONE).all().stream()
+        .anyMatch(known::containsKey)) {
+      leaveOut(member, partition);
+    }
   }
 }

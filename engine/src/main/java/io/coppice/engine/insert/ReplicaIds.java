@@ -11,6 +11,7 @@ import io.coppice.replicated.insert.ClaimZnodes;
 import io.coppice.replicated.insert.CompanionIds;
 import io.coppice.replicated.insert.DedupIds;
 import io.coppice.replicated.insert.DroppedIds;
+import io.coppice.replicated.insert.InsertCommit;
 import io.coppice.replicated.insert.InsertNote;
 import io.coppice.replicated.insert.StaleIds;
 import io.coppice.replicated.replica.Replica;
@@ -260,45 +261,70 @@ public final class ReplicaIds {
   }
 
   /**
-   * Throws if the table has some parts of an insert's token from a different insert, and lacks the
-   * others. 1 RTT.
+   * Reads the ids of some inserts, and calls {@link #requireWholeToken} for each. 1 RTT.
    *
-   * @param inserts the parts of each one that {@link #mayBeHalfStored}
    * @param staged the ids of a transaction, with their texts
-   * @param stored whether the insert has stored the parts that were missing
    */
   public Void requireWholeTokens(
-      Tenure tenure, List<List<PartIds>> inserts, Map<String, String> staged, boolean stored) {
-
+      Tenure tenure, List<List<PartIds>> inserts, Map<String, String> staged) {
     List<PartIds> all = inserts.stream().flatMap(List::stream).toList();
     // The ids of a token do not come from files, so any text stands for these.
     Map<String, String> known = read(tenure, all, Optional.of(""), staged);
-    for (List<PartIds> parts : inserts) {
-      boolean ofOther =
-          parts.stream()
-              .anyMatch(
-                  part ->
-                      find(part, known)
-                          .filter(part.insert().orElseThrow()::differsFrom)
-                          .isPresent());
-      if (ofOther && stored) {
-        throw new EngineException(
-            ErrorCode.DUPLICATE_DATA_PART,
-            "another insert with the same token and other rows has run meanwhile, so the table has stored only some partitions of this one. Look for the missing rows, and insert them with another token");
-      }
-      if (ofOther && !parts.stream().allMatch(part -> find(part, known).isPresent())) {
-        throw SplitClaim.Kind.ROWS.refusal();
-      }
-    }
+    inserts.forEach(parts -> requireWholeToken(parts, known, false));
     return null;
+  }
+
+  /**
+   * Throws if the table has some parts of an insert's token from a different insert, and lacks the
+   * others.
+   *
+   * @param parts of an insert that {@link #mayBeHalfStored}
+   * @param known the texts of the ids that the table has
+   * @param stored whether the insert may have committed the other parts
+   */
+  public static void requireWholeToken(
+      List<PartIds> parts, Map<String, String> known, boolean stored) {
+    boolean ofOther =
+        parts.stream()
+            .anyMatch(
+                part ->
+                    find(part, known).filter(part.insert().orElseThrow()::differsFrom).isPresent());
+    if (ofOther && !parts.stream().allMatch(part -> find(part, known).isPresent())) {
+      throw stored ? new HalfStored() : new InsertCommit.Unfit(SplitClaim.Kind.ROWS.refusal());
+    }
+  }
+
+  /** The failure of an insert that has lost the race for its token after its first commit. */
+  public static final class HalfStored extends EngineException {
+    private static final long serialVersionUID = 1;
+
+    private HalfStored() {
+      super(
+          ErrorCode.DUPLICATE_DATA_PART,
+          "another insert with the same token and other rows has run meanwhile, so the table has"
+              + " stored only some partitions of this one. Look for the missing rows, and insert"
+              + " them with another token");
+    }
+  }
+
+  /** As {@link #earlier}, but it finds nothing if one of the ids has outlived its part. */
+  public EarlierAttempts earlierIfIntact(Tenure tenure, List<PartIds> parts) {
+    EarlierAttempts found = earlier(tenure, parts);
+    return DroppedIds.readLive(tenure, paths(parts, Optional.empty())).values().stream()
+            .anyMatch(DedupIds::isOfPartlyLost)
+        ? EarlierAttempts.UNKNOWN
+        : found;
+  }
+
+  private List<String> paths(List<PartIds> parts, Optional<String> ofFiles) {
+    return parts.stream().flatMap(part -> of(part, ofFiles).all().stream()).distinct().toList();
   }
 
   private Map<String, String> read(
       Tenure tenure, List<PartIds> parts, Optional<String> ofFiles, Map<String, String> staged) {
-    List<String> paths =
-        parts.stream().flatMap(part -> of(part, ofFiles).all().stream()).distinct().toList();
     Map<String, String> known = new HashMap<>(staged);
-    DroppedIds.readLive(tenure, paths).forEach((path, node) -> known.put(path, node.text()));
+    DroppedIds.readLive(tenure, paths(parts, ofFiles))
+        .forEach((path, node) -> known.put(path, node.text()));
     return known;
   }
 

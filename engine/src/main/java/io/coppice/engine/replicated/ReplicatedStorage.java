@@ -523,8 +523,12 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
 
       @Override
       public boolean hasFinished(String token, List<PartIdentity> parts) {
+        ReplicaIds znodes = new ReplicaIds(replica, asked.version(), false);
         return asked.quorum() == 0
-            && FinishedAttempt.exists(token, parts, this::earlier)
+            && FinishedAttempt.exists(
+                token,
+                parts,
+                ids -> protocol.tenures().during(tenure -> znodes.earlierIfIntact(tenure, ids)))
             && !protocol.tenures().during(Quorums::mayAbandonParts);
       }
 
@@ -553,12 +557,11 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
       }
 
       @Override
-      public void requireWholeToken(List<PartIds> parts, boolean stored) {
+      public void requireWholeToken(List<PartIds> parts) {
         ReplicaIds znodes = new ReplicaIds(replica, asked.version(), false);
         if (znodes.mayBeHalfStored(parts)) {
           ReplicaWaits.during(
-              protocol,
-              tenure -> znodes.requireWholeTokens(tenure, List.of(parts), Map.of(), stored));
+              protocol, tenure -> znodes.requireWholeTokens(tenure, List.of(parts), Map.of()));
         }
       }
 
@@ -670,6 +673,13 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
     claim(znodes, blocks, written, asked);
     InsertCommit commit =
         commitOf(begun, asked).joining(replica.loader() ? List.of() : znodes.groups(ids));
+    if (znodes.mayBeHalfStored(ids)) {
+      commit.together(
+          (known, stored) -> {
+            ReplicaIds.requireWholeToken(ids, known, stored);
+            return true;
+          });
+    }
     InsertCommit.Result result =
         blocks
             .position()

@@ -103,13 +103,12 @@ public final class ReplicaStaging implements TableInsert.Commit {
   }
 
   @Override
-  public void requireWholeToken(List<PartIds> parts, boolean stored) {
+  public void requireWholeToken(List<PartIds> parts) {
     ReplicaIds znodes = new ReplicaIds(replica, asked.version(), false);
     if (znodes.mayBeHalfStored(parts)) {
       Map<String, String> staged = staged(znodes, parts);
       ReplicaWaits.during(
-          storage.protocol(),
-          tenure -> znodes.requireWholeTokens(tenure, List.of(parts), staged, stored));
+          storage.protocol(), tenure -> znodes.requireWholeTokens(tenure, List.of(parts), staged));
     }
   }
 
@@ -224,6 +223,11 @@ public final class ReplicaStaging implements TableInsert.Commit {
                   writes.noteDuplicate(own.get(i), known.get(i).values(), asked);
                 }
                 known.set(i, orStaged(known.get(i), writes, own.get(i)));
+              }
+              if (znodes.mayBeHalfStored(ids)) {
+                Map<String, String> texts = new HashMap<>();
+                known.forEach(texts::putAll);
+                ReplicaIds.requireWholeToken(ids, texts, false);
               }
               groups.forEach(group -> share(group, own, known));
               List<Integer> fresh = new ArrayList<>();
