@@ -58,7 +58,7 @@ final class Training {
     try (Temporary temporary = new Temporary("coppice-training")) {
       String data = temporary.directory().resolve("data").toString();
       if (List.of(arguments).contains("server")) {
-        serve(data, List.of(arguments).contains("profiles"));
+        serve(data);
         return;
       }
       for (String statement : STATEMENTS) {
@@ -79,15 +79,12 @@ final class Training {
     }
   }
 
-  /** Where the JVM also archives profiles, they must be of batches of the usual size. */
-  private static void serve(String data, boolean profiles) throws IOException {
+  private static void serve(String data) throws IOException {
     run("server", "--help");
     try (Engine engine =
         Engine.open(EngineConfig.at(Path.of(data)).withDurability(Durability.FAST))) {
       HttpWarmUp.run(engine);
-      if (!profiles || !WarmUp.start(engine).await()) {
-        WarmUp.loadClasses(engine);
-      }
+      WarmUp.loadClasses(engine);
     }
   }
 

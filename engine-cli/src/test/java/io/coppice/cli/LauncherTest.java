@@ -26,6 +26,7 @@ import javax.tools.ToolProvider;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledForJreRange;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
@@ -62,14 +63,16 @@ class LauncherTest {
       }
       """;
 
-  /** Counts its runs in the working directory, and ends as the variable TRAINING says. */
+  /** Leaves its JVM's flags in the working directory, and ends as the variable TRAINING says. */
   private static final String TRAINING =
       """
       package io.coppice.cli;
       import java.nio.file.*;
       public class Training {
         public static void main(String[] arguments) throws Exception {
-          Files.createTempFile(Path.of(""), "trained", "");
+          Files.write(
+              Files.createTempFile(Path.of(""), "trained", ""),
+              java.lang.management.ManagementFactory.getRuntimeMXBean().getInputArguments());
           String end = String.valueOf(System.getenv("TRAINING"));
           if (end.equals("throws")) {
             throw new IllegalStateException();
@@ -315,6 +318,18 @@ class LauncherTest {
         }
       }
     }
+  }
+
+  /** Profiles would keep a new server's compiler busy for a minute. */
+  @Test
+  @EnabledForJreRange(minVersion = 25)
+  void theArchiveOfAServerHasNoProfiles() throws Exception {
+    Path work = Files.createTempDirectory(directory, "work");
+    assertThat(run(launcher, work, Map.of(), "server")).isEqualTo(new Ran(0, hex("server"), ""));
+
+    assertThat(Files.readAllLines(files(work, "trained").get(0)))
+        .contains("-XX:-AOTRecordTraining");
+    assertThat(files(directory, ".jsa")).singleElement().asString().endsWith(".jsa");
   }
 
   private static List<Path> files(Path under, String inName) throws IOException {
