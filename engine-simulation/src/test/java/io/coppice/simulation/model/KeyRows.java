@@ -23,6 +23,9 @@ final class KeyRows {
 
   private static final int MAX_STATES = 3200;
 
+  /** An odd multiplier that spreads small differences over all bits of a hash. */
+  private static final long SPREAD = 0x9E3779B97F4A7C15L;
+
   /** A change of one row, which gives each result that is allowed. */
   interface RowChange extends Function<Row, List<Row>> {}
 
@@ -268,13 +271,17 @@ final class KeyRows {
 
   @Override
   public boolean equals(Object other) {
-    return other == this || (other instanceof KeyRows rows && states.equals(rows.states));
+    return other == this
+        || (other instanceof KeyRows rows
+            && hashCode() == rows.hashCode()
+            && states.equals(rows.states));
   }
 
   @Override
   public int hashCode() {
     if (hash == 0) {
-      hash = states.hashCode();
+      // Plain sums collide, because the rows of two states often differ by opposite amounts.
+      hash = states.stream().mapToInt(state -> Long.hashCode(state.hashCode() * SPREAD)).sum();
     }
     return hash;
   }

@@ -341,6 +341,7 @@ final class ModelTable {
 
   @Override
   public int hashCode() {
-    return Objects.hash(keys, ids, positions);
+    return Objects.hash(
+        keys, ids, detachedIds, positions, restores, begunRestores, arriving, hasDropped);
   }
 }

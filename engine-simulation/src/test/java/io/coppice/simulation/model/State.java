@@ -124,6 +124,12 @@ final class State {
 
   @Override
   public int hashCode() {
-    return Objects.hash(tables, paused.stream().map(Step::piece).toList(), late.size());
+    return Objects.hash(
+        tables,
+        backups,
+        transactions,
+        beforePause,
+        paused.stream().map(Step::piece).toList(),
+        late.size());
   }
 }
