@@ -462,7 +462,7 @@ final class Inserts {
   static void ofProducer(Change change) {
     if (hasOpenPosition(change.table())) {
       change.table().positions.clear();
-      change.step().observed().forEach(row -> change.table().positions.put(PRODUCER, row.get("n")));
+      change.table().positions.putAll(observedPositions(change.step()));
     }
     if (feedsView(change.state(), change.get("table")) && change.completes()) {
       ModelTable target = change.state().table(State.TARGET);
@@ -474,6 +474,18 @@ final class Inserts {
     if (change.completes()) {
       store(change, advance(change, change.table()));
     }
+  }
+
+  private static Map<String, Long> observedPositions(Step step) {
+    Map<String, Long> positions = new TreeMap<>();
+    step.observed().forEach(row -> positions.put(PRODUCER, row.get("n")));
+    return positions;
+  }
+
+  /** A statement that only learns an open position has not moved it. */
+  static boolean hasMovedPosition(Step step, ModelTable before, ModelTable after) {
+    return !before.positions.equals(after.positions)
+        && !(hasOpenPosition(before) && after.positions.equals(observedPositions(step)));
   }
 
   /** Moves a table's position behind the rows, and returns those that are new to it. */

@@ -80,7 +80,7 @@ final class Model {
           Set<String> advanced = new HashSet<>(before.advanced());
           source.tables.forEach(
               (name, table) -> {
-                if (!table.positions.equals(view.table(name).positions)) {
+                if (Inserts.hasMovedPosition(step, table, view.table(name))) {
                   advanced.add(name);
                 }
               });
