@@ -203,7 +203,8 @@ class StatesPeerTest {
     String a = value(random, number);
     String b = value(random, random.nextBoolean() ? "(100000 - number)" : number);
     if (function.startsWith("arg")
-        && b.matches(".*(Bool|Enum|UInt8|toInt8|toDate\\(\\(100000).*")) {
+        && (b.matches(".*(Bool|Enum|UInt8|toInt8|toDate\\(\\(100000).*")
+            || (rows > 1000 && b.contains("FixedString")))) {
       return; // Of equal values the engine takes the first or the last, as its loops happen to go.
     }
     if (function.matches("quant.*|groupBit.*|sumW.*") && a.matches(".*(128|256).*")
