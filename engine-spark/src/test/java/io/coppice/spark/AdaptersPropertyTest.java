@@ -73,6 +73,7 @@ class AdaptersPropertyTest {
       try {
         new Trial(seed, data).run();
       } catch (RuntimeException | SQLException e) {
+        e.printStackTrace(System.out); // the seed does not repeat a race
         wrong.add("seed " + seed + ": " + e);
       }
       wrong.subList(known, wrong.size()).forEach(System.out::println);

@@ -33,7 +33,7 @@ class ReusedTokenRacesTest extends TwoReplicas {
       TOKEN + Way.IN_BLOCKS.settings + ROWS + ", (1, 13, 0)";
 
   /** How the insert is sent. */
-  private enum Way {
+  enum Way {
     SYNCHRONOUS(""),
     ASYNCHRONOUS(ASYNC),
     WITH_QUORUM(", insert_quorum = 2"),
@@ -50,7 +50,7 @@ class ReusedTokenRacesTest extends TwoReplicas {
   }
 
   /** What the other replica does before the insert, and in its midst. */
-  private enum Rival {
+  enum Rival {
     ONE_PARTITION("", " VALUES (2, 2, 0)"),
     FURTHER_PARTITION("", " VALUES (2, 2, 0), (3, 3, 0)"),
     FURTHER_PARTITION_FIRST("", " VALUES (0, 1, 0), (1, 2, 0)"),
