@@ -17,18 +17,21 @@ import java.util.Map;
  * @param recalculateOnly {@code materialize_ttl_recalculate_only}: whether {@code MATERIALIZE TTL}
  *     only finds out when rows expire, and leaves deleting them to merges
  * @param dueBySeconds no setting: what expires after this time is left, even if that has come
+ * @param recomputesDependents no setting: whether {@code MATERIALIZE COLUMN} also computes the
+ *     MATERIALIZED columns that read its column
  */
 public record MutationOptions(
     boolean blockNumber,
     boolean blockOffset,
     boolean onlyDropParts,
     boolean recalculateOnly,
-    long dueBySeconds) {
+    long dueBySeconds,
+    boolean recomputesDependents) {
 
   /** Options by which a TTL goes by the present time. */
   public MutationOptions(
       boolean blockNumber, boolean blockOffset, boolean onlyDropParts, boolean recalculateOnly) {
-    this(blockNumber, blockOffset, onlyDropParts, recalculateOnly, Long.MAX_VALUE);
+    this(blockNumber, blockOffset, onlyDropParts, recalculateOnly, Long.MAX_VALUE, true);
   }
 
   /** Options by which {@code MATERIALIZE TTL} deletes what has expired. */
@@ -47,7 +50,14 @@ public record MutationOptions(
 
   /** These, with only that expiring which was due by a time, in seconds since 1970. */
   public MutationOptions dueBy(long seconds) {
-    return new MutationOptions(blockNumber, blockOffset, onlyDropParts, recalculateOnly, seconds);
+    return new MutationOptions(
+        blockNumber, blockOffset, onlyDropParts, recalculateOnly, seconds, recomputesDependents);
+  }
+
+  /** These, with {@code MATERIALIZE COLUMN} writing no column but its own. */
+  public MutationOptions leavingDependents() {
+    return new MutationOptions(
+        blockNumber, blockOffset, onlyDropParts, recalculateOnly, dueBySeconds, false);
   }
 
   /** These, with nothing expiring. The times of the rows are still found out. */

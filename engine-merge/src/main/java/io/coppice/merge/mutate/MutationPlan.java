@@ -85,6 +85,7 @@ record MutationPlan(
       Surroundings surroundings) {
     Planner planner = new Planner(part::holds, table, surroundings);
     planner.dueBySeconds = options.dueBySeconds();
+    planner.recomputesDependents = options.recomputesDependents();
     part.patches().forEach(planner::add);
     commands.forEach(planner::add);
     if (options.blockNumber()) {
@@ -166,6 +167,7 @@ record MutationPlan(
     private boolean everyPart;
     private boolean ttl;
     private long dueBySeconds = Long.MAX_VALUE;
+    private boolean recomputesDependents = true;
 
     /** Whether the rows are read with other aliases than those of this table. */
     private boolean staleAliases;
@@ -436,6 +438,10 @@ record MutationPlan(
           changed.add(column.name());
         }
       }
+      checkSizes(changed);
+    }
+
+    private void checkSizes(Set<String> changed) {
       dependencies.nestedGroups(changed).forEach(group -> steps.add(new RowStep.CheckSizes(group)));
     }
 
@@ -456,7 +462,11 @@ record MutationPlan(
       written.put(column.name(), column);
       if (column.expression().isPresent()) {
         compute(column);
-        recompute(Set.of(column.name()));
+        if (recomputesDependents) {
+          recompute(Set.of(column.name()));
+        } else {
+          checkSizes(Set.of(column.name()));
+        }
       }
     }
 

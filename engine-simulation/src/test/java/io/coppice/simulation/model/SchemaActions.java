@@ -198,18 +198,6 @@ final class SchemaActions {
       throw new Abandoned(
           "ATTACH computes a column by its last expression, and skips those in between");
     }
-    if (kind == Kind.MATERIALIZED
-        && table.recomputedOutside.stream().anyMatch(input -> altered.reads(old.name(), input))) {
-      // ATTACH recomputes an input of the column, and so the column too.
-      table.move(
-          row -> !row.active(),
-          row ->
-              List.of(
-                  row,
-                  altered.renewed(
-                      row.with(old.name(), altered.defaultValue(row, old.name())), old.name())));
-      table.recomputedOutside.add(old.name());
-    }
     if (renews && table.rows().anyMatch(row -> !row.active())) {
       altered.fields().values().stream()
           .filter(

@@ -38,6 +38,7 @@ import io.coppice.language.statement.CreateDatabase;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.PartitionId;
 import io.coppice.language.statement.TableName;
+import io.coppice.merge.mutate.MutationOptions;
 import io.coppice.merge.mutate.MutationTask;
 import io.coppice.parts.expression.StoredObjects;
 import io.coppice.parts.name.PartName;
@@ -447,37 +448,57 @@ record TableRestores(
       StagedPart part,
       Scratch scratch)
       throws IOException {
-    List<Alter.Command> defaults =
-        PartIntake.keepingDefaults(original, table.definition(), scratch.disk(), part.path());
     TableDefinition definition =
-        expressions(original).equals(expressions(table.definition()))
-            ? table.definition()
-            : PartIntake.withoutOtherTtl(original, table.definition());
-    List<Alter.Command> commands =
-        Stream.concat(
-                part.pending().stream().filter(one -> table.concerns(one, part.name(), definition)),
-                defaults.stream())
+        table
+            .hooks()
+            .forWriting(
+                expressions(original).equals(expressions(table.definition()))
+                    ? table.definition()
+                    : PartIntake.withoutOtherTtl(original, table.definition()));
+    PartCopier copier = new PartCopier(table, () -> objects);
+    MutationOptions options = MutationOptions.of(table.create().settings());
+    List<Alter.Command> pending =
+        part.pending().stream()
+            .filter(one -> table.concerns(one, part.name(), definition))
             .toList();
-    if (commands.isEmpty()) {
-      return part.path();
-    }
-    String place = scratch.newPath();
-    scratch.disk().createDirectories(place);
-    scratch.disk().rename(part.path(), place + "/" + part.name());
     try {
-      return place
-          + "/"
-          + new PartCopier(table, () -> objects)
-              .follow(
-                  scratch.disk().within(place),
-                  part.name(),
-                  commands,
-                  table.hooks().forWriting(definition));
+      String path = part.path();
+      if (!pending.isEmpty()) {
+        String place = placeAlone(scratch, path, part.name());
+        path =
+            place
+                + "/"
+                + copier.follow(
+                    scratch.disk().within(place), part.name(), pending, definition, options);
+      }
+      List<Alter.Command> defaults =
+          PartIntake.keepingDefaults(original, table.definition(), scratch.disk(), path);
+      if (!defaults.isEmpty()) {
+        String place = placeAlone(scratch, path, part.name());
+        path =
+            place
+                + "/"
+                + copier.follow(
+                    scratch.disk().within(place),
+                    part.name(),
+                    defaults,
+                    definition,
+                    options.leavingDependents());
+      }
+      return path;
     } catch (EngineException e) {
       throw e.within(
           "can't apply the pending mutations to part %s of %s; coppice_skip_mutations = 1 restores the rows without them"
               .formatted(part.name(), table.name().text()));
     }
+  }
+
+  /** Moves a part into a new directory, under its name; returns that directory. */
+  private static String placeAlone(Scratch scratch, String path, PartName name) throws IOException {
+    String place = scratch.newPath();
+    scratch.disk().createDirectories(place);
+    scratch.disk().rename(path, place + "/" + name);
+    return place;
   }
 
   private static List<Object> expressions(TableDefinition table) {

@@ -142,6 +142,17 @@ public final class PartCopier {
   /** Rewrites a part below {@code place} by some changes; returns the new directory's name. */
   public String follow(Disk place, PartName name, List<Alter.Command> changes, TableDefinition now)
       throws IOException {
+    return follow(place, name, changes, now, MutationOptions.of(table.create().settings()));
+  }
+
+  /** As {@link #follow(Disk, PartName, List, TableDefinition)}, with other options. */
+  public String follow(
+      Disk place,
+      PartName name,
+      List<Alter.Command> changes,
+      TableDefinition now,
+      MutationOptions options)
+      throws IOException {
     LoadedPart loaded =
         LoadedPart.open(
             place.within(name.text()),
@@ -151,7 +162,6 @@ public final class PartCopier {
     Surroundings surroundings =
         new Surroundings(table.resources().config().time(), new SplittableRandom(), ZoneOffset.UTC)
             .among(objects.get());
-    MutationOptions options = MutationOptions.of(table.create().settings());
     List<MutationChain.Step> steps = steps(name, changes, now);
     Deque<MutationChain.Step> later = new ArrayDeque<>(steps);
     try (MutationChain task =

@@ -77,6 +77,15 @@ import java.util.stream.Stream;
 public final class PartIntake {
   private static final System.Logger LOG = System.getLogger(PartIntake.class.getName());
 
+  /** Rows that have expired stay until a merge, as they do after an insert. */
+  private static final MutationOptions OF_INSERT = new MutationOptions(false, false, false, true);
+
+  /**
+   * The commands name each column to compute. Another one that reads it may hold inserted values,
+   * from before it became MATERIALIZED.
+   */
+  private static final MutationOptions OF_OLDER_PART = OF_INSERT.leavingDependents();
+
   private final TableState table;
   private final TableDefinition definition;
   private Optional<DetachedHistory> history = Optional.empty();
@@ -270,9 +279,9 @@ public final class PartIntake {
     List<Command> commands = new ArrayList<>(changes);
     commands.addAll(dropRowIds(columnNames(table.directory(), from)));
     if (!commands.isEmpty() && from.equals(to)) {
-      replace(to, name, commands, definition);
+      replace(to, name, commands, definition, OF_OLDER_PART);
     } else if (!commands.isEmpty()) {
-      rewrite(open(from, name, definition), from, to, commands, definition);
+      rewrite(open(from, name, definition), from, to, commands, definition, OF_OLDER_PART);
     }
     String result = commands.isEmpty() ? from : to;
     if (Replication.of(table.create())) {
@@ -435,7 +444,7 @@ public final class PartIntake {
       PartName name)
       throws IOException {
     if (!pending.isEmpty()) {
-      replace(directory, name, pending, forRewriting(source));
+      replace(directory, name, pending, forRewriting(source), OF_OLDER_PART);
     }
     storeDefaults(source, directory, name);
     List<Command> commands = new ArrayList<>(unfit(create, source, table.create(), definition));
@@ -456,7 +465,7 @@ public final class PartIntake {
             .filter(one -> shared.contains(((Alter.MaterializeElement) one).name()))
             .toList();
     if (!defaults.isEmpty()) {
-      replace(directory, name, defaults, forRewriting(source));
+      replace(directory, name, defaults, forRewriting(source), OF_OLDER_PART);
     }
   }
 
@@ -726,7 +735,7 @@ public final class PartIntake {
       throws IOException {
     List<Command> commands = new ArrayList<>(now.changes(open(directory, name, now.definition())));
     commands.addAll(recomputations);
-    replace(directory, name, commands, now.definition());
+    replace(directory, name, commands, now.definition(), OF_INSERT);
     now.history().stamp(table.directory().within(directory));
     return open(directory, name, now.definition());
   }
@@ -781,10 +790,14 @@ public final class PartIntake {
   }
 
   private void replace(
-      String directory, PartName name, List<Command> commands, TableDefinition under)
+      String directory,
+      PartName name,
+      List<Command> commands,
+      TableDefinition under,
+      MutationOptions options)
       throws IOException {
     String adapted = table.temporary();
-    rewrite(open(directory, name, definition), directory, adapted, commands, under);
+    rewrite(open(directory, name, definition), directory, adapted, commands, under, options);
     table.directory().deleteRecursively(directory);
     table.directory().rename(adapted, directory);
     table.directory().syncDirectory("");
@@ -799,9 +812,13 @@ public final class PartIntake {
         table.allocator());
   }
 
-  /** Rows that have expired stay until a merge, as they do after an insert. */
   private void rewrite(
-      LoadedPart part, String from, String to, List<Command> commands, TableDefinition under)
+      LoadedPart part,
+      String from,
+      String to,
+      List<Command> commands,
+      TableDefinition under,
+      MutationOptions options)
       throws IOException {
     Disk directory = table.directory().beside(from);
     try (MutationTask task =
@@ -810,7 +827,7 @@ public final class PartIntake {
             table.temporary(),
             commands,
             table.hooks().forWriting(under),
-            new MutationOptions(false, false, false, true),
+            options,
             directory,
             Surroundings.on(table.resources().config().time()).among(table.objects()),
             table.allocator())) {
@@ -894,7 +911,7 @@ public final class PartIntake {
     for (String index : unknownIndexes(part)) {
       commands.add(new Alter.DropElement(Alter.Element.INDEX, index, true));
     }
-    for (String name : recomputed(missed)) {
+    for (String name : inputsFirst(recomputed(missed))) {
       if (definition
           .column(name)
           .filter(c -> c.defaultKind() == DefaultKind.MATERIALIZED)
@@ -905,6 +922,17 @@ public final class PartIntake {
       }
     }
     return commands;
+  }
+
+  /** Orders some columns so that each comes after those that it reads. */
+  private Set<String> inputsFirst(Set<String> names) {
+    Set<String> ordered = new LinkedHashSet<>(names);
+    for (ColumnDefinition reader : TableDependencies.of(definition).materializedFrom(names)) {
+      if (ordered.remove(reader.name())) {
+        ordered.add(reader.name());
+      }
+    }
+    return ordered;
   }
 
   /** A part from elsewhere skips the types in between, which could cut its values. */
