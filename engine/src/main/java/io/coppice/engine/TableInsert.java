@@ -853,15 +853,8 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
     Optional<String> only =
         sizedToken(sourceHolders)
             .filter(any -> grouped || (built && !builder.sizes().hasSeveral()));
-    Map<Long, Long> partitionHashes = new HashMap<>();
-    if (isFedByToken()) {
-      parts.forEach(
-          part ->
-              partitionHashes.merge(
-                  part.block().number(),
-                  SipHash.hash128(part.partition().getBytes(StandardCharsets.UTF_8)).low(),
-                  Long::sum));
-    }
+    Map<Long, BlockNote> ofToken =
+        isFedByToken() ? InsertIds.notesOfToken(parts, wholeBlocks) : Map.of();
     for (PartIdentity part : parts) {
       Optional<String> former = token.map(text -> text + origin(sourceHolders, part.partition()));
       // The former token depends on the partition, which a retry may change.
@@ -893,7 +886,7 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
       long block = part.block().number();
       boolean whole = wholeBlocks.contains(block);
       if (isFedByToken() && part.block().partitions() == BlockIdentity.Partitions.FIXED) {
-        own = own.withNote(new BlockNote(partitionHashes.get(block), whole));
+        own = own.withNote(ofToken.get(block));
       } else if (part.ofRows().isPresent() && (whole || partsOfBlocks.get(block) > 1)) {
         own = own.withNote(InsertIds.noteOf(part.block(), whole));
       } else if (whole && commit.plain()) {

@@ -22,8 +22,10 @@ import java.util.stream.Stream;
  * @param alias of a part of a whole block. In a znode it is even: the block's number plus a hash of
  *     the partition. A part that replaces a dropped one gets the same, so the views know that they
  *     have the block
+ * @param withRows for a new block with a token, a hash of its partitions and their numbers of rows.
+ *     An id may store it in the place of {@code block}
  */
-public record BlockNote(long block, boolean whole, OptionalLong alias) {
+public record BlockNote(long block, boolean whole, OptionalLong alias, OptionalLong withRows) {
   private static final Pattern TEXT =
       Pattern.compile("_(?:1([01])([0-9]{16})|2([012])([0-9]{7})([0-9]{9}))$");
   static final long SHORT_HASHES = 10_000_000L;
@@ -35,7 +37,7 @@ public record BlockNote(long block, boolean whole, OptionalLong alias) {
   }
 
   public BlockNote(long block, boolean whole) {
-    this(block, whole, OptionalLong.empty());
+    this(block, whole, OptionalLong.empty(), OptionalLong.empty());
   }
 
   /** An {@link #alias} from a text that no other insert has. */
@@ -50,7 +52,17 @@ public record BlockNote(long block, boolean whole, OptionalLong alias) {
   }
 
   public BlockNote withAlias(long number) {
-    return new BlockNote(block, whole, OptionalLong.of(number));
+    return new BlockNote(block, whole, OptionalLong.of(number), withRows);
+  }
+
+  /** This with the hash that includes the numbers of rows, if it has one. */
+  public BlockNote countingRows() {
+    return new BlockNote(withRows.orElse(block), whole, alias, OptionalLong.empty());
+  }
+
+  /** Whether a stored note is of the same block as this one. */
+  public boolean matches(BlockNote stored) {
+    return stored.hasHash(block) || withRows.stream().anyMatch(stored::hasHash);
   }
 
   /** What views know the rows of a new part by. */
@@ -75,7 +87,8 @@ public record BlockNote(long block, boolean whole, OptionalLong alias) {
                           Stream.ofNullable(found.group(5))
                               .mapToLong(Long::parseLong)
                               .filter(alias -> alias % 2 == 0)
-                              .findAny()));
+                              .findAny(),
+                          OptionalLong.empty()));
             });
   }
 
@@ -111,12 +124,9 @@ public record BlockNote(long block, boolean whole, OptionalLong alias) {
   }
 
   /** Whether rows that come with both notes would count twice in a view. */
-  public static boolean conflict(Optional<BlockNote> one, Optional<BlockNote> other) {
-    boolean shortened =
-        Stream.concat(one.stream(), other.stream()).anyMatch(note -> note.block < SHORT_HASHES);
-    long modulus = shortened ? SHORT_HASHES : HASHES;
-    return !one.map(note -> note.block % modulus).equals(other.map(note -> note.block % modulus))
-        && Stream.concat(one.stream(), other.stream()).anyMatch(BlockNote::whole);
+  public static boolean conflict(Optional<BlockNote> own, Optional<BlockNote> stored) {
+    return own.flatMap(note -> stored.filter(note::matches)).isEmpty()
+        && Stream.concat(own.stream(), stored.stream()).anyMatch(BlockNote::whole);
   }
 
   String text() {

@@ -38,7 +38,7 @@ public record InsertNote(
 
   /** Whether an attempt of this insert has stored a note. */
   public boolean matches(BlockNote note) {
-    return ofBlock.filter(own -> note.hasHash(own.block())).isPresent()
+    return ofBlock.filter(own -> own.matches(note)).isPresent()
         || Stream.concat(Stream.of(hash), others.stream())
             .anyMatch(one -> rows.isPresent() ? hasHash(note, one) : note.hasHash(one));
   }

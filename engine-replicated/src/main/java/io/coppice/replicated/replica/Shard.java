@@ -162,6 +162,14 @@ public final class Shard {
                 peer -> peer.mark().filter(mark -> mark.identities() || mark.loader()).isPresent());
   }
 
+  /** Whether all replicas run release 1.1.0 or later. Its mark is the first with stored sets. */
+  public boolean allCountRowsOfWholeBlocks() {
+    return known()
+        && peers.orElseThrow().values().stream()
+            .allMatch(
+                peer -> peer.mark().filter(mark -> mark.storedSets() || mark.loader()).isPresent());
+  }
+
   /** Whether a replica has a release that knows only the former ids, and feeds views by them. */
   public boolean hasReleaseWithoutIdentities() {
     return peers.orElse(Map.of()).values().stream()

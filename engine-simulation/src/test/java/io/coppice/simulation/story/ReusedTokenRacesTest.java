@@ -11,6 +11,7 @@ import io.coppice.simulation.SimWorld;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -40,12 +41,19 @@ class ReusedTokenRacesTest extends TwoReplicas {
     IN_BLOCKS(", max_insert_block_size = 1, min_insert_block_size_rows = 1"),
     WITH_VIEW(""),
     WITH_VIEW_OF_WHOLE_BLOCKS(""),
-    IN_TRANSACTION("");
+    IN_TRANSACTION(""),
+    WITH_SEQUENTIAL_QUORUM(", insert_quorum = 2, insert_quorum_parallel = 0"),
+    IN_WHOLE_BLOCKS(IN_BLOCKS.settings);
 
     final String settings;
 
     Way(String settings) {
       this.settings = settings;
+    }
+
+    /** Such an insert can be stored in part, if it then fails with an error that says so. */
+    boolean needsSeveralCommits() {
+      return this == WITH_SEQUENTIAL_QUORUM || this == IN_WHOLE_BLOCKS;
     }
   }
 
@@ -55,7 +63,9 @@ class ReusedTokenRacesTest extends TwoReplicas {
     FURTHER_PARTITION("", " VALUES (2, 2, 0), (3, 3, 0)"),
     FURTHER_PARTITION_FIRST("", " VALUES (0, 1, 0), (1, 2, 0)"),
     DETACH(" VALUES (1, 1, 0), (2, 2, 0), (3, 3, 0)", "DETACH PARTITION 1"),
-    DROP(" VALUES (1, 1, 0), (2, 2, 0), (3, 3, 0)", "DROP PARTITION 2");
+    DROP(" VALUES (1, 1, 0), (2, 2, 0), (3, 3, 0)", "DROP PARTITION 2"),
+    DETACH_OF_EQUAL_PARTITIONS(" VALUES (1, 1, 0), (2, 2, 0), (2, 3, 0)", "DETACH PARTITION 1"),
+    DROP_OF_EQUAL_PARTITIONS(" VALUES (1, 1, 0), (2, 2, 0), (2, 3, 0)", "DROP PARTITION 2");
 
     final String before;
     final String midst;
@@ -83,7 +93,9 @@ class ReusedTokenRacesTest extends TwoReplicas {
   /** Returns whether the insert has made that many requests. */
   private boolean race(Way way, Rival rival, int request) {
     create();
-    if (way == Way.WITH_VIEW || way == Way.WITH_VIEW_OF_WHOLE_BLOCKS) {
+    if (way == Way.WITH_VIEW
+        || way == Way.WITH_VIEW_OF_WHOLE_BLOCKS
+        || way == Way.IN_WHOLE_BLOCKS) {
       world.everywhere(table("u"));
       world.everywhere(
           "CREATE MATERIALIZED VIEW m TO u AS SELECT * FROM t"
@@ -104,32 +116,38 @@ class ReusedTokenRacesTest extends TwoReplicas {
                         ? List.of(TOKEN + way.settings + rival.midst)
                         : List.of("ALTER TABLE t " + rival.midst + " SETTINGS alter_sync = 0")));
     String insert = TOKEN + way.settings + ROWS;
-    boolean acknowledged =
+    Optional<String> failure =
         attempt(
             a, way == Way.IN_TRANSACTION ? List.of("BEGIN", insert, "COMMIT") : List.of(insert));
     boolean reached = requests.getAndSet(request) >= request;
     world.check();
 
     List<Integer> own = rows(b).stream().filter(x -> x > 10).toList();
-    assertThat(own)
-        .as("the insert's rows, with the rival before request %s", request)
-        .isIn(List.of(), acknowledged ? List.of(11, 12) : List.of());
+    if (way.needsSeveralCommits() && own.size() == 1) {
+      assertThat(failure.orElse("acknowledged"))
+          .as("the outcome of half an insert, with the rival before request %s", request)
+          .contains("only some partitions");
+    } else {
+      assertThat(own)
+          .as("the insert's rows, with the rival before request %s: %s", request, failure)
+          .isIn(List.of(), failure.isEmpty() ? List.of(11, 12) : List.of());
+    }
     if (!reached && rival.before.isEmpty()) {
       assertThat(own).as("the rows of an undisturbed insert").containsExactly(11, 12);
     }
     return reached;
   }
 
-  /** Returns false if the statements have lost the race. */
-  private static boolean attempt(SimReplica on, List<String> statements) {
+  /** Returns the error's message if the statements have lost the race. */
+  private static Optional<String> attempt(SimReplica on, List<String> statements) {
     try (SimClient client = on.connect()) {
       statements.forEach(client::sql);
-      return true;
+      return Optional.empty();
     } catch (EngineException e) {
       assertThat(e.code())
           .as(e.getMessage())
           .isIn(ErrorCode.DUPLICATE_DATA_PART, ErrorCode.SERIALIZATION_ERROR);
-      return false;
+      return Optional.of(e.getMessage());
     }
   }
 
@@ -155,7 +173,7 @@ class ReusedTokenRacesTest extends TwoReplicas {
   /** Runs two clients on a at the same time, and returns whether each has succeeded. */
   private List<Boolean> together(List<String> first, List<String> second) {
     List<SimWorld.Task<Boolean>> tasks =
-        Stream.of(first, second).map(one -> world.begin(() -> attempt(a, one))).toList();
+        Stream.of(first, second).map(one -> world.begin(() -> attempt(a, one).isEmpty())).toList();
     world.runUntil(Duration.ofMinutes(1), () -> tasks.stream().allMatch(SimWorld.Task::done));
     return tasks.stream().map(SimWorld.Task::join).toList();
   }

@@ -77,7 +77,7 @@ public record EarlierAttempts(
             .map(
                 place ->
                     notes.get(place).stream()
-                        .filter(one -> one.whole() && one.hasHash(block.block()))
+                        .filter(one -> one.whole() && block.matches(one))
                         .flatMapToLong(one -> one.alias().stream())
                         .map(alias -> BlockNote.shifted(alias, -offsets.get(place)))
                         .findAny())

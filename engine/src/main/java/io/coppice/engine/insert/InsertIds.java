@@ -194,14 +194,9 @@ public final class InsertIds {
     if (parts.stream().anyMatch(part -> part.block().moves())) {
       return ids;
     }
-    Map<Long, Long> byBlock = new TreeMap<>();
-    for (PartIdentity part : parts) {
-      long block = part.block().number();
-      byBlock.merge(block, hashOfPart(block, part.partition(), part.rows()), Long::sum);
-    }
     List<Long> prefixes = new ArrayList<>();
     long sum = 0;
-    for (long ofBlock : byBlock.values()) {
+    for (long ofBlock : hashesOfBlocks(parts).values()) {
       sum += ofBlock;
       prefixes.add(sum);
     }
@@ -209,6 +204,38 @@ public final class InsertIds {
     return IntStream.range(0, ids.size())
         .mapToObj(i -> ids.get(i).within(hash, prefixes, OptionalInt.of(parts.get(i).rows())))
         .toList();
+  }
+
+  /** The note of each block of a token whose rows go to views, by the block's number. */
+  public static Map<Long, BlockNote> notesOfToken(List<PartIdentity> parts, Set<Long> wholeBlocks) {
+    Map<Long, Long> ofPartitions = new HashMap<>();
+    for (PartIdentity part : parts) {
+      ofPartitions.merge(
+          part.block().number(),
+          SipHash.hash128(part.partition().getBytes(StandardCharsets.UTF_8)).low(),
+          Long::sum);
+    }
+    Map<Long, BlockNote> notes = new HashMap<>();
+    hashesOfBlocks(parts)
+        .forEach(
+            (block, withRows) ->
+                notes.put(
+                    block,
+                    new BlockNote(
+                        ofPartitions.get(block),
+                        wholeBlocks.contains(block),
+                        OptionalLong.empty(),
+                        OptionalLong.of(withRows))));
+    return notes;
+  }
+
+  private static Map<Long, Long> hashesOfBlocks(List<PartIdentity> parts) {
+    Map<Long, Long> byBlock = new TreeMap<>();
+    for (PartIdentity part : parts) {
+      long block = part.block().number();
+      byBlock.merge(block, hashOfPart(block, part.partition(), part.rows()), Long::sum);
+    }
+    return byBlock;
   }
 
   /** The hash in the note of a token is the sum of these. */

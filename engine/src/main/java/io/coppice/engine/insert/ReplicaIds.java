@@ -42,6 +42,7 @@ public final class ReplicaIds {
   private final boolean allKnow;
   private final boolean upgraded;
   private final boolean byIdentity;
+  private final boolean countsRows;
 
   /**
    * @param gathered whether the inserts are asynchronous
@@ -53,6 +54,7 @@ public final class ReplicaIds {
     this.allKnow = replica.shard().allKnowIdentities();
     this.upgraded = allKnow && replica.allCurrent() && !replica.settings().classic();
     this.byIdentity = allKnow && version == DedupIds.Version.AUTO && replica.allCurrent();
+    this.countsRows = replica.shard().allCountRowsOfWholeBlocks();
   }
 
   /**
@@ -358,7 +360,13 @@ public final class ReplicaIds {
     if (!byIdentity) {
       return ofInsert.filter(any -> upgraded);
     }
-    return part.isOfWholeBlock() ? part.note() : ofInsert.or(part::note);
+    if (!part.isOfWholeBlock()) {
+      return ofInsert.or(part::note);
+    }
+    // Release 1.0.0 would refuse the retry. So would we, if it may have other numbers of rows.
+    return countsRows && ofInsert.isPresent()
+        ? part.note().map(BlockNote::countingRows)
+        : part.note();
   }
 
   /** The znodes for the claims of rows in some partitions. */
