@@ -406,7 +406,7 @@ final class ModelRun implements AutoCloseable {
     if (table != null && table.varies && step.line().has("TRUNCATE|DROP PARTITION")) {
       throw new Abandoned("a drop misses the partitions that the clock adds meanwhile");
     }
-    PausedStatement statement = PausedStatement.of(client, step, task);
+    PausedStatement statement = PausedStatement.of(client, step, task, model.states().get(0));
     paused = Optional.of(statement);
     model.pause(statement.pieces(), statement.done(), machines.nowSeconds());
     pending.add(step.line().action());

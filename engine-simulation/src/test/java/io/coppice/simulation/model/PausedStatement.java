@@ -46,7 +46,7 @@ record PausedStatement(
     return Optional.empty();
   }
 
-  static PausedStatement of(Client client, Step step, SimWorld.Task<Boolean> task) {
+  static PausedStatement of(Client client, Step step, SimWorld.Task<Boolean> task, State state) {
     Line line = step.line();
     List<Step> pieces = List.of(step);
     List<Step> done = new ArrayList<>();
@@ -64,7 +64,7 @@ record PausedStatement(
           }
         }
       }
-    } else if (!line.get("rows").isEmpty()
+    } else if ((!line.get("rows").isEmpty() && !commitsAtOnce(line, state))
         || line.calls().stream().allMatch(call -> call.action().name.matches(MUTATIONS))
         || (line.calls().size() == 1 && dropsAll(line))) {
       // A block of an insert, a mutation or a drop takes its number in each partition by itself.
@@ -72,6 +72,14 @@ record PausedStatement(
       pieces = IntStream.range(0, blocks * Row.PARTITIONS).mapToObj(step::only).toList();
     }
     return new PausedStatement(client, task, pieces, done, waiting);
+  }
+
+  /** The partitions of a token's block share a commit. A view gets them later. */
+  private static boolean commitsAtOnce(Line insert, State state) {
+    Line.Call call = insert.calls().get(0);
+    return !Inserts.token(call).isEmpty()
+        && Inserts.blockCount(call) == 1
+        && !Inserts.feedsView(state, insert.get("table"));
   }
 
   static boolean isMutation(Line line) {
