@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.Op;
+import io.coppice.replicated.znode.ReplicaMark;
 import io.coppice.simulation.SimClient;
 import io.coppice.simulation.SimReplica;
 import io.coppice.simulation.SimWorld;
@@ -219,6 +220,30 @@ class ReusedTokenRacesTest extends TwoReplicas {
 
     a.sql(TOKEN + ROWS);
     assertThat(a.sql("SELECT x FROM u ORDER BY x")).containsExactly("11", "12");
+  }
+
+  /** Release 1.0.0 compares the note of a whole block, which has only the block's partitions. */
+  @Test
+  void aWholeBlockIsKnownAcrossAnUpgrade() {
+    create();
+    world.everywhere(table("u"));
+    world.everywhere("CREATE MATERIALIZED VIEW m TO u AS SELECT * FROM t LIMIT 9");
+    b.stop();
+    String earlier = new ReplicaMark(999_999, false, true, true, true, true, true).text();
+    world.keeper().apply(Op.set("/t/replicas/b/coppice", earlier));
+    seconds(1); // a watch tells a of that release
+    a.sql(TOKEN + ROWS);
+    b.start();
+    world.settle();
+
+    assertThat(b.insert(TOKEN + ROWS).rows()).isZero();
+    assertThat(b.insert(TOKEN + ROWS + ", (2, 13, 0)").rows()).as("rows are not counted").isZero();
+    endsWith(11, 12);
+    assertThat(b.sql("SELECT x FROM u ORDER BY x")).containsExactly("11", "12");
+
+    String later = TOKEN.replace("'x'", "'y'") + ROWS;
+    a.sql(later);
+    refused(ErrorCode.DUPLICATE_DATA_PART, () -> b.sql(later + ", (2, 13, 0)"));
   }
 
   /** Release 1.0.0 takes the parts of one commit for a group, and keeps the id of a dropped one. */
