@@ -22,8 +22,12 @@ interface Database {
     return scan(table);
   }
 
-  /** Memory for one read. The caller closes it. */
-  BufferAllocator newAllocator();
+  /**
+   * Memory for one read. The caller closes it.
+   *
+   * @param mayLinger whether that may happen only after the database is closed
+   */
+  BufferAllocator newAllocator(boolean mayLinger);
 
   /** Runs an insert with the table open for writing, and gives its row count. */
   long write(String table, Writing writing) throws IOException;

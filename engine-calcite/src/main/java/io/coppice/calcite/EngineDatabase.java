@@ -18,8 +18,9 @@ record EngineDatabase(Engine engine, String name) implements Database {
   }
 
   @Override
-  public BufferAllocator newAllocator() {
-    return engine.allocator().newChildAllocator("calcite", 0, Long.MAX_VALUE);
+  public BufferAllocator newAllocator(boolean mayLinger) {
+    return (mayLinger ? engine.lingeringAllocator() : engine.allocator())
+        .newChildAllocator("calcite", 0, Long.MAX_VALUE);
   }
 
   @Override

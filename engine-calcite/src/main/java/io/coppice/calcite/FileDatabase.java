@@ -32,7 +32,7 @@ record FileDatabase(ScanCatalog catalog, ScanCatalog unleased, String name, Opti
   }
 
   @Override
-  public BufferAllocator newAllocator() {
+  public BufferAllocator newAllocator(boolean mayLinger) {
     return new RootAllocator();
   }
 

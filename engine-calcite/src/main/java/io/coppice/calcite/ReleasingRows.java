@@ -22,6 +22,7 @@ final class ReleasingRows<T> extends AbstractEnumerable<T> {
   ReleasingRows(Supplier<Enumerable<T>> execution, DataContext context, boolean counts) {
     this.context = context;
     this.counts = counts;
+    StatementScans.expectRelease(context);
     this.rows = releasingOnFailure(execution);
   }
 

@@ -83,7 +83,8 @@ final class ScanEnumerator implements Enumerator<Object> {
   }
 
   private BatchStream open(ScanPlan plan) {
-    return own(plan.open(own(request.table().database().newAllocator())));
+    boolean mayLinger = !StatementScans.willBeReleased(context);
+    return own(plan.open(own(request.table().database().newAllocator(mayLinger))));
   }
 
   private long count() throws IOException {

@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.ref.Cleaner;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -37,6 +38,10 @@ final class StatementScans {
   private static final Cleaner CLEANER = Cleaner.create();
   private static final Map<DataContext, Map<StatementScans, Execution>> RUNNING =
       new MapMaker().weakKeys().makeMap();
+
+  /** The executions of our own driver, which calls {@link #release}. */
+  private static final Set<DataContext> WATCHED =
+      Collections.newSetFromMap(new MapMaker().weakKeys().makeMap());
 
   private final Map<ScanCatalog, Set<TableName>> tables = new HashMap<>();
 
@@ -164,6 +169,15 @@ final class StatementScans {
     for (int i = 0; i < node.getInputs().size(); i++) {
       find(scan, node.getInput(i), once && (i == 0 || eachOnce), found);
     }
+  }
+
+  /** Notes that the caller will {@link #release} an execution, even after a failure. */
+  static void expectRelease(DataContext context) {
+    WATCHED.add(context);
+  }
+
+  static boolean willBeReleased(DataContext context) {
+    return WATCHED.contains(context);
   }
 
   /** Closes the scans and snapshots of an execution that has ended. */

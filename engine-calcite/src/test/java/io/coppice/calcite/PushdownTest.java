@@ -3,6 +3,7 @@ package io.coppice.calcite;
 import static io.coppice.calcite.CalciteFixture.plan;
 import static io.coppice.calcite.CalciteFixture.rows;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.calcite.CalciteFixture.Way;
@@ -67,9 +68,9 @@ class PushdownTest {
     }
 
     @Override
-    public BufferAllocator newAllocator() {
+    public BufferAllocator newAllocator(boolean mayLinger) {
       reads.incrementAndGet();
-      return database.newAllocator();
+      return database.newAllocator(mayLinger);
     }
 
     @Override
@@ -222,16 +223,33 @@ class PushdownTest {
   @ParameterizedTest
   @EnumSource
   void aResultThatIsAbandonedOrCancelledReleasesItsMemory(Way way) throws SQLException {
+    BufferAllocator parent =
+        way == Way.COPPICE_DRIVER ? db.engine.allocator() : db.engine.lingeringAllocator();
     try (Connection calcite = db.connect(way)) {
       try (Statement statement = calcite.createStatement()) {
         ResultSet result = statement.executeQuery("SELECT * FROM t");
         assertThat(result.next()).isTrue();
-        assertThat(db.engine.allocator().getChildAllocators()).isNotEmpty();
+        assertThat(parent.getChildAllocators()).isNotEmpty();
         statement.cancel();
         assertThatThrownBy(result::next).hasMessageContaining("cancel");
       }
       assertThat(rows(calcite, "SELECT x.k + 1 FROM t x JOIN t y ON x.a = y.a LIMIT 1")).hasSize(1);
-      assertThat(db.engine.allocator().getChildAllocators()).isEmpty();
+      assertThat(parent.getChildAllocators()).isEmpty();
     }
+  }
+
+  /** Regression: the close failed, unless the garbage collector had found the statement by then. */
+  @ParameterizedTest
+  @EnumSource
+  void theEngineClosesAfterAFailedExpression(Way way, @TempDir Path own) throws Exception {
+    CalciteFixture other = new CalciteFixture(own);
+    other.coppice(
+        "CREATE TABLE t (k Int32) ENGINE = MergeTree ORDER BY k", "INSERT INTO t VALUES (0), (1)");
+    try (Connection calcite = other.connect(way);
+        Statement statement = calcite.createStatement()) {
+      assertThatThrownBy(() -> rows(statement.executeQuery("SELECT max(1 / k) FROM t")))
+          .hasStackTraceContaining("by zero");
+    }
+    assertThatCode(other::close).doesNotThrowAnyException();
   }
 }

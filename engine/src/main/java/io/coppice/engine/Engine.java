@@ -398,6 +398,15 @@ public final class Engine implements AutoCloseable {
     return resources.allocator();
   }
 
+  /**
+   * As {@link #allocator}, for an adapter that may never learn that a scan has ended. Its children
+   * may be closed after the engine.
+   */
+  @Internal
+  public BufferAllocator lingeringAllocator() {
+    return resources.lingeringAllocator();
+  }
+
   /** Bytes outside the heap that are taken, by statements and by what the engine does itself. */
   public long takenBytes() {
     return resources.takenBytes();

@@ -91,6 +91,7 @@ public final class EngineResources {
 
   private final BufferAllocator allocator;
   private final BufferAllocator backgroundAllocator;
+  private final BufferAllocator lingeringAllocator;
   private final BufferPool pool;
   private final DerivedCache derived = new DerivedCache(DERIVED_CACHE_BYTES);
   private final MarkCache marks = new MarkCache(MARK_CACHE_BYTES, derived);
@@ -184,6 +185,7 @@ public final class EngineResources {
     memory = pooled.allocator();
     allocator = memory.newChildAllocator("statements", 0, config.memoryBytes());
     backgroundAllocator = memory.newChildAllocator("background", 0, config.memoryBytes());
+    lingeringAllocator = memory.newChildAllocator("lingering", 0, config.memoryBytes());
     pool = pooled.pool();
     columns =
         new ColumnCache(
@@ -313,6 +315,11 @@ public final class EngineResources {
     return backgroundAllocator;
   }
 
+  /** For scans that may stay open until the garbage collector finds them, even after the close. */
+  public BufferAllocator lingeringAllocator() {
+    return lingeringAllocator;
+  }
+
   public ConditionCache conditions() {
     return conditions;
   }
@@ -410,7 +417,8 @@ public final class EngineResources {
   }
 
   public void limitMemory(long bytes) {
-    List.of(memory, allocator, backgroundAllocator).forEach(one -> one.setLimit(bytes));
+    List.of(memory, allocator, backgroundAllocator, lingeringAllocator)
+        .forEach(one -> one.setLimit(bytes));
     pool.setBudget(bytes);
     columns.shrink();
   }
@@ -482,9 +490,15 @@ public final class EngineResources {
     Cleanup.run("empty the redo log", redo::stop);
     Cleanup.run("close the disks", disks::close);
     long heldBytes = memory.getAllocatedMemory();
-    try (memory;
-        backgroundAllocator) {
-      allocator.close();
+    try {
+      try (backgroundAllocator) {
+        allocator.close();
+      }
+      // A lingering scan returns its memory through these two.
+      if (lingeringAllocator.getChildAllocators().isEmpty()) {
+        lingeringAllocator.close();
+        memory.close();
+      }
     } catch (IllegalStateException e) {
       throw new IllegalStateException(
           "the engine was closed while results, scans or batches of it were open ("
