@@ -247,7 +247,8 @@ class PushdownTest {
         "CREATE TABLE t (k Int32) ENGINE = MergeTree ORDER BY k", "INSERT INTO t VALUES (0), (1)");
     try (Connection calcite = other.connect(way);
         Statement statement = calcite.createStatement()) {
-      assertThatThrownBy(() -> rows(statement.executeQuery("SELECT max(1 / k) FROM t")))
+      String sql = "SELECT x.k FROM t x JOIN t y ON 1 / x.k = y.k";
+      assertThatThrownBy(() -> rows(statement.executeQuery(sql)))
           .hasStackTraceContaining("by zero");
     }
     assertThatCode(other::close).doesNotThrowAnyException();
