@@ -48,6 +48,10 @@ record InsertId(String identity, int partition) {
       return new Use(insert, serials, certain, disturbed, true, snapshots, writer);
     }
 
+    Use asUnfed() {
+      return new Use(insert, serials, certain, disturbed, false, snapshots, writer);
+    }
+
     Use enter(int bit) {
       return new Use(insert, serials, certain, disturbed, fed, snapshots | bit, writer);
     }

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
@@ -312,6 +313,27 @@ final class Inserts {
   }
 
   /**
+   * A transaction stores rows again that another writer has dropped since its snapshot. It cannot
+   * read them twice in the source, but the view's target gets them again.
+   */
+  static void forgetFeedsOfDroppedRows(
+      State state, State view, Line line, BooleanSupplier choices) {
+    String name = line.get("table");
+    if (!feedsView(view, name) || !state.tables.containsKey(name)) {
+      return;
+    }
+    Set<InsertId> dropped =
+        view.table(name).ids.entrySet().stream()
+            .filter(id -> id.getValue().writer() == 0 && mayRepeat(line.calls().get(0), id))
+            .map(Map.Entry::getKey)
+            .filter(id -> !state.table(name).ids.containsKey(id))
+            .collect(Collectors.toSet());
+    if (!dropped.isEmpty() && choices.getAsBoolean()) {
+      view.table(name).changeIds(dropped::contains, InsertId.Use::asUnfed);
+    }
+  }
+
+  /**
    * Whether the rows of a token pass for a retry with other values, because each partition has as
    * many as before. Further blocks may follow. The table then knows each piece by its place.
    */
@@ -479,6 +501,7 @@ final class Inserts {
   private static Map<String, Long> observedPositions(Step step) {
     Map<String, Long> positions = new TreeMap<>();
     step.observed().forEach(row -> positions.put(PRODUCER, row.get("n")));
+    positions.remove(PRODUCER, 0L); // a producer without rows may begin at any number
     return positions;
   }
 

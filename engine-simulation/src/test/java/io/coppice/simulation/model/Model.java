@@ -72,6 +72,7 @@ final class Model {
           State view = before.view().copy();
           view.runBackgroundWork(nowSeconds);
           Inserts.readPositions(state, view, before.advanced());
+          Inserts.forgetFeedsOfDroppedRows(state, view, step.line(), choices);
           State source = view.copy();
           Change.apply(step, view, source, bit, true, nowSeconds, choices);
           List<State.Write> writes =

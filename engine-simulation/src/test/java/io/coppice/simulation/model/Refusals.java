@@ -103,7 +103,9 @@ final class Refusals {
           lasting("the retry could lose or double rows", "A token has come back in other blocks."),
           lasting("(there is|has) no index|AFTER names index", "The index is gone."),
           lasting("its RESTORE is unfinished", "The rows would be mixed with those of the backup."),
-          lasting("may have finished the interrupted RESTORE", "The rows could be restored twice."),
+          lasting(
+              "may have finished the interrupted RESTORE|seems to have added all rows",
+              "The rows could be restored twice."),
           lasting(
               "interrupted RESTORE of this backup, and was mutated",
               "The table would differ from the backup."),
