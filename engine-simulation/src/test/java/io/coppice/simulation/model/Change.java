@@ -102,7 +102,10 @@ record Change(
   void takeOut(ModelTable table, UnaryOperator<Row> taken) {
     if (table.shared && !acknowledged() && call().partition().isEmpty() && either()) {
       // A shared table takes one partition after another, so an error may leave the second.
-      table.move(reach().and(row -> row.partition() == 0), row -> List.of(taken.apply(row)));
+      // The model does not know which rows share a partition that the clock has chosen.
+      table.move(
+          reach().and(row -> table.varies || row.partition() == 0),
+          row -> table.varies ? List.of(row, taken.apply(row)) : List.of(taken.apply(row)));
       table.hasDropped = true;
       table.changeIds(id -> true, InsertId.Use::uncertain);
       return;

@@ -132,10 +132,17 @@ final class Inserts {
   private static void store(Change change, List<Map<String, Long>> rows) {
     ModelTable table = change.table();
     // An insert that an ALTER has overtaken may count as the earlier of the two.
-    Optional<Schema> former = change.step().schema().filter(table::hasHad);
-    boolean late = former.isPresent() && change.either();
+    // A replica that lags may follow some ALTERs between the statement's start and its first row.
+    Optional<Schema> former =
+        change.step().schema().filter(table::hasHad).stream()
+            .flatMap(
+                first ->
+                    table.schemasFrom(first).stream()
+                        .limit(table.replicated() ? Long.MAX_VALUE : 1))
+            .filter(any -> change.either())
+            .findFirst();
     for (Map<String, Long> row : rows) {
-      if (late) {
+      if (former.isPresent()) {
         table.addLate(former.get().inserted(row).withSnapshots(change.scope()), former.get());
       } else {
         table.add(table.schema.inserted(row).withSnapshots(change.scope()));

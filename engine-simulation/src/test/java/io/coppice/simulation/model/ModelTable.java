@@ -227,6 +227,11 @@ final class ModelTable {
     return alterations.subList(first, alterations.size());
   }
 
+  /** A former schema, and those between it and the present one. */
+  List<Schema> schemasFrom(Schema former) {
+    return since(former).stream().map(Alteration::before).distinct().toList();
+  }
+
   /** Adds a row that was written for a former schema, and follows the ALTERs since. */
   void addLate(Row row, Schema former) {
     addBefore(since(former), row);
