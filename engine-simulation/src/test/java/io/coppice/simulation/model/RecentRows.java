@@ -72,6 +72,7 @@ final class RecentRows {
       switches.clear();
     }
     if (line.has("COMMIT|REPLACE PARTITION")
+        && !incomplete
         && states.stream().allMatch(one -> one.paused.isEmpty())) {
       noteSwitch(line, states);
     }
