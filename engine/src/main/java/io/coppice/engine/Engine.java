@@ -399,10 +399,10 @@ public final class Engine implements AutoCloseable {
   }
 
   /**
-   * As {@link #allocator}, for an adapter that may never learn that a scan has ended. Its children
-   * may be closed after the engine.
+   * As {@link #allocator}, for an adapter that may never learn that a scan has ended. Give each
+   * such scan a child of it. {@link #close} does not fail while these children are open, and they
+   * may be closed later.
    */
-  @Internal
   public BufferAllocator lingeringAllocator() {
     return resources.lingeringAllocator();
   }
