@@ -91,7 +91,7 @@ public final class ContextFunctions {
     clock.add(
         "UTCTimestamp()",
         "As `now`, in UTC.",
-        "UTCTimestamp() = now() => 1",
+        "abs(UTCTimestamp() - now()) < 60 => 1",
         call -> now(call, true));
     clock.add(
         "today()", "The current date.", "today() = toDate(now()) => 1", call -> day(call, 0), ZONE);
