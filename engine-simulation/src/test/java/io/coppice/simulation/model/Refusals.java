@@ -92,6 +92,7 @@ final class Refusals {
           lasting("the primary key must stay a prefix", "The parts are sorted by the present key."),
           lasting("an index must use columns", "An index needs a column."),
           lasting("^NO_SUCH_PROJECTION_IN_TABLE ", "The projection is gone."),
+          lasting("has no TTL that could be removed", "The TTL is gone."),
           lasting("uses column \\w+, which is not stored", "A TTL reads only stored columns."),
           lasting("^VALUE_IS_OUT_OF_RANGE_OF_DATA_TYPE ", "A stored value would change."),
           lasting(
