@@ -18,6 +18,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.function.Predicate;
 
 /**
  * What a replica knows about the other replicas without asking: which are ClickHouse servers, and
@@ -156,18 +157,18 @@ public final class Shard {
 
   /** Whether all replicas know an insert by its identity. A loader has ids of its own. */
   public boolean allKnowIdentities() {
-    return known()
-        && peers.orElseThrow().values().stream()
-            .allMatch(
-                peer -> peer.mark().filter(mark -> mark.identities() || mark.loader()).isPresent());
+    return allHave(ReplicaMark::identities);
   }
 
   /** Whether all replicas run release 1.1.0 or later. Its mark is the first with stored sets. */
   public boolean allCountRowsOfWholeBlocks() {
+    return allHave(ReplicaMark::storedSets);
+  }
+
+  private boolean allHave(Predicate<ReplicaMark> feature) {
     return known()
         && peers.orElseThrow().values().stream()
-            .allMatch(
-                peer -> peer.mark().filter(mark -> mark.storedSets() || mark.loader()).isPresent());
+            .allMatch(peer -> peer.mark().filter(feature.or(ReplicaMark::loader)).isPresent());
   }
 
   /** Whether a replica has a release that knows only the former ids, and feeds views by them. */
