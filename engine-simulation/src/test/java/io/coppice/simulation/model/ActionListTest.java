@@ -74,7 +74,7 @@ class ActionListTest {
       List.of(
           new Exemption(
               "Engine.(disks|objectStorage|storagePolic\\w+|diskUsage|backups|reconfiguration|distribution|replication|requireReplication"
-                  + "|backgroundPool|columnCache|allocator|takenBytes|uptime|config|databases|databaseEntries|metadataPath|statistics"
+                  + "|backgroundPool|columnCache|\\w*[aA]llocator|takenBytes|uptime|config|databases|databaseEntries|metadataPath|statistics"
                   + "|asyncInserts|scanCatalog|tables?|storages?|unserved\\w*|tableName|find\\w+|requireOpen)"
                   + "|Table.(name|definition|schema|create|uuid|directory|storagePolicy|dataPaths|diskOf|loadReport|replica|restoring"
                   + "|producers|unknownProducers|scan|newScan|scanConsistent|parts|activeParts|allParts|rowCount|moves|merges|totals"
