@@ -60,6 +60,15 @@ public final class Recomputation {
       }
       return expression;
     }
+
+    boolean computesOtherwise(ColumnDefinition old, ColumnDefinition now) {
+      // A replica reads a changed column back from ZooKeeper, in another spelling.
+      return old.defaultKind() != now.defaultKind()
+          || !old.expression()
+              .map(this::renamed)
+              .map(Spelling.COMPARED::text)
+              .equals(now.expression().map(Spelling.COMPARED::text));
+    }
   }
 
   /**
@@ -160,16 +169,24 @@ public final class Recomputation {
     return added.stream().anyMatch(Alter.MaterializeElement.class::isInstance) ? added : List.of();
   }
 
+  /**
+   * The columns that were there before some ALTERs, and have another expression after them.
+   *
+   * @param commands of those ALTERs; only renames and drops matter
+   */
+  public static List<ColumnDefinition> withNewExpression(
+      TableDefinition before, TableDefinition after, List<Command> commands) {
+    Former former = Former.of(before, commands);
+    return after.storedColumns().stream()
+        .filter(now -> now.expression().isPresent() && former.columns().containsKey(now.name()))
+        .filter(now -> former.computesOtherwise(former.columns().get(now.name()), now))
+        .toList();
+  }
+
   /** Whether functions of a column give other values for the same stored bytes. */
   private static boolean revalued(ColumnDefinition old, ColumnDefinition now, Former former) {
     if (alias(old) || alias(now)) {
-      // A replica reads a changed column back from ZooKeeper, in another spelling.
-      return !old.type().equals(now.type())
-          || !old.expression()
-              .map(former::renamed)
-              .map(Spelling.COMPARED::text)
-              .equals(now.expression().map(Spelling.COMPARED::text))
-          || alias(old) != alias(now);
+      return !old.type().equals(now.type()) || former.computesOtherwise(old, now);
     }
     return inOtherZones(old.type(), now.type());
   }

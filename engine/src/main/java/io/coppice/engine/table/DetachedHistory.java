@@ -40,7 +40,8 @@ import java.util.function.Function;
  *
  * <p>Commands are in the order in which they were given. The hash tells a part from another that is
  * put there later under the same name. Lines of parts that have left are dropped at the next ALTER.
- * A table without the file has no such parts.
+ * A table without the file has no such parts. A MODIFY COLUMN without a type changes no part; it
+ * tells {@link StaleColumns} which expression a column had from then on.
  *
  * <p>A line of the second kind marks a part whose name shared blocks with another detached part at
  * its DETACH. The two have different rows.
@@ -119,7 +120,12 @@ public final class DetachedHistory {
    */
   public static Map<String, String> after(
       TableState table, CreateTable after, List<Command> commands) throws IOException {
-    List<Command> kept = new ArrayList<>(commands.stream().filter(DetachedHistory::keeps).toList());
+    List<Command> kept =
+        new ArrayList<>(
+            StaleColumns.withExpressions(
+                commands.stream().filter(DetachedHistory::keeps).toList(),
+                table.definition(),
+                table.definition(after)));
     if (!ttlRules(table.create()).equals(ttlRules(after))) {
       kept.add(new Alter.MaterializeTtl(Optional.empty()));
     }
@@ -262,7 +268,7 @@ public final class DetachedHistory {
 
   /** What the commands of some ALTERs compute again, under the columns' names after the last. */
   public static List<Command> recomputing(List<Command> commands) {
-    List<Command> kept = new ArrayList<>(PartIntake.recomputing(commands));
+    List<Command> kept = new ArrayList<>(StaleColumns.causes(commands));
     commands.stream().filter(Alter.MaterializeTtl.class::isInstance).limit(1).forEach(kept::add);
     return kept;
   }

@@ -675,11 +675,7 @@ public final class PartIntake {
     if (!names.isEmpty()) {
       columnNames(disk, part).forEach(names::remove);
     }
-    return names.stream()
-        .<Command>map(
-            name ->
-                new Alter.MaterializeElement(Alter.Element.COLUMN, name, true, Optional.empty()))
-        .toList();
+    return names.stream().map(StaleColumns::materializing).toList();
   }
 
   /**
@@ -845,39 +841,11 @@ public final class PartIntake {
    * @param elsewhere the commands of later ALTERs, of which this replica may have no record
    */
   public List<Command> recomputations(String detached, List<Command> elsewhere) throws IOException {
-    Set<String> names = recomputed(history().missedBy(detached));
-    names.addAll(recomputed(elsewhere));
-    return materializing(names);
-  }
-
-  /** What some commands compute again, under the names that the columns have after the last one. */
-  static List<Command> recomputing(List<Command> commands) {
-    return materializing(recomputed(commands));
-  }
-
-  private static List<Command> materializing(Set<String> names) {
-    return names.stream()
-        .<Command>map(
-            name ->
-                new Alter.MaterializeElement(Alter.Element.COLUMN, name, true, Optional.empty()))
-        .toList();
-  }
-
-  /** The columns that some commands compute, by the names that they have after the last one. */
-  private static Set<String> recomputed(List<Command> commands) {
-    Set<String> names = new LinkedHashSet<>();
-    for (Command command : commands) {
-      if (command instanceof Alter.MaterializeElement materialize
-          && materialize.element() == Alter.Element.COLUMN) {
-        names.add(materialize.name());
-      } else if (command instanceof Alter.RenameColumn rename && names.remove(rename.from())) {
-        names.add(rename.to());
-      } else if (command instanceof Alter.DropElement drop
-          && drop.element() == Alter.Element.COLUMN) {
-        names.remove(drop.name());
-      }
-    }
-    return names;
+    List<Command> causes = new ArrayList<>(StaleColumns.causes(elsewhere));
+    List<Command> recorded = StaleColumns.causes(history().missedBy(detached));
+    causes.removeAll(recorded);
+    causes.addAll(recorded);
+    return causes;
   }
 
   private List<Command> commands(LoadedPart part, List<Command> missed) throws IOException {
@@ -893,6 +861,7 @@ public final class PartIntake {
         commands.add(drop);
       }
       if (!(command instanceof Alter.MaterializeElement)
+          && StaleColumns.column(command).isEmpty()
           && (!(command instanceof Alter.MaterializeTtl) || !definition.ttl().isEmpty())) {
         change = change.then(command);
         commands.add(command);
@@ -911,28 +880,10 @@ public final class PartIntake {
     for (String index : unknownIndexes(part)) {
       commands.add(new Alter.DropElement(Alter.Element.INDEX, index, true));
     }
-    for (String name : inputsFirst(recomputed(missed))) {
-      if (definition
-          .column(name)
-          .filter(c -> c.defaultKind() == DefaultKind.MATERIALIZED)
-          .filter(this::canRecompute)
-          .isPresent()) {
-        commands.add(
-            new Alter.MaterializeElement(Alter.Element.COLUMN, name, true, Optional.empty()));
-      }
-    }
+    StaleColumns.after(missed, definition, change.columns()::containsKey).stream()
+        .filter(this::canRecompute)
+        .forEach(column -> commands.add(StaleColumns.materializing(column.name())));
     return commands;
-  }
-
-  /** Orders some columns so that each comes after those that it reads. */
-  private Set<String> inputsFirst(Set<String> names) {
-    Set<String> ordered = new LinkedHashSet<>(names);
-    for (ColumnDefinition reader : TableDependencies.of(definition).materializedFrom(names)) {
-      if (ordered.remove(reader.name())) {
-        ordered.add(reader.name());
-      }
-    }
-    return ordered;
   }
 
   /** A part from elsewhere skips the types in between, which could cut its values. */
