@@ -24,6 +24,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.UUID;
+import org.duckdb.DuckDBArray;
 import org.duckdb.DuckDBResultSet;
 import org.duckdb.JsonNode;
 
@@ -143,10 +144,9 @@ final class ComparedDatabase implements AutoCloseable {
     return switch (result.getMetaData().getColumnType(column)) {
       case Types.TIME -> result.getObject(column, LocalTime.class);
       case Types.DATE -> result.getObject(column, LocalDate.class);
-      // DuckDB's driver takes the wrong offset where the JVM's zone changes its clocks.
       case Types.TIMESTAMP_WITH_TIMEZONE ->
-          result instanceof DuckDBResultSet && result.getObject(column) != null
-              ? Instant.EPOCH.plus(result.getLong(column), ChronoUnit.MICROS)
+          result instanceof DuckDBResultSet
+              ? instantOfDuckDb(result, column)
               : result.getObject(column, OffsetDateTime.class);
       case Types.TIMESTAMP ->
           (isCoppice ? !name.contains(DateTime64Type.NO_ZONE) : name.equals("timestamptz"))
@@ -156,8 +156,24 @@ final class ComparedDatabase implements AutoCloseable {
     };
   }
 
+  /** DuckDB's driver takes the wrong offset where the JVM's zone changes its clocks. */
+  private static Instant instantOfDuckDb(ResultSet result, int column) throws SQLException {
+    return result.getObject(column) == null
+        ? null
+        : Instant.EPOCH.plus(result.getLong(column), ChronoUnit.MICROS);
+  }
+
   private static String text(Object value) throws SQLException {
-    if (value instanceof java.sql.Array array) {
+    if (value instanceof DuckDBArray array
+        && array.getBaseTypeName().equals("TIMESTAMP_WITH_TIME_ZONE")) {
+      List<String> elements = new ArrayList<>();
+      try (ResultSet rows = array.getResultSet()) {
+        while (rows.next()) {
+          elements.add(text(instantOfDuckDb(rows, 2)));
+        }
+      }
+      return elements.toString();
+    } else if (value instanceof java.sql.Array array) {
       return text(array.getArray());
     } else if (value instanceof List<?> list) {
       return text(list.toArray());
