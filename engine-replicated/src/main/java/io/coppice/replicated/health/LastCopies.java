@@ -10,9 +10,11 @@ import io.coppice.language.setting.ChangeKeys;
 import io.coppice.parts.name.PartName;
 import io.coppice.replicated.queue.QueueEntry;
 import io.coppice.replicated.queue.VirtualParts;
+import io.coppice.replicated.replica.DetachRecord;
 import io.coppice.replicated.replica.Peer;
 import io.coppice.replicated.replica.TablePaths;
 import io.coppice.replicated.replica.Znodes;
+import io.coppice.replicated.znode.ReplicaMark;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -23,10 +25,10 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * The parts of one replica with rows that the other replicas await and cannot get from each other.
- * If all others are lost, they also need this replica's queue and log pointer to clone. The last
- * replica of a table has none, because nobody awaits them. Nor has a replica of a shared table,
- * whose parts are in the bucket. Immutable.
+ * The parts of one replica with rows that the other replicas await and cannot get from each other,
+ * or that a DETACH has found on no other replica. If all others are lost, they also need this
+ * replica's queue and log pointer to clone. The last replica of a table has none, because nobody
+ * awaits them. Nor has a replica of a shared table, whose parts are in the bucket. Immutable.
  *
  * @param others the replicas that stay
  */
@@ -58,7 +60,27 @@ public record LastCopies(List<PartName> parts, List<Peer> others) {
           .filter(peer -> !peer.lost())
           .forEach(peer -> last.addAll(lackedBy(session, paths, List.of(peer), parts)));
     }
+    last.addAll(detachedNowhere(session, paths, others, parts));
     return new LastCopies(List.copyOf(last), others);
+  }
+
+  /**
+   * The parts that this replica has yet to detach, and that no other replica has or will detach.
+   * Nobody fetches such a part any more. A replica records its copy before it gives up the part.
+   */
+  private static List<PartName> detachedNowhere(
+      Coordinator session, TablePaths paths, List<Peer> others, List<PartName> parts) {
+    // Release 1.0.0 and ClickHouse do not record what they have detached.
+    if (!others.stream()
+        .allMatch(peer -> peer.mark().filter(ReplicaMark::storedSets).isPresent())) {
+      return List.of();
+    }
+    VirtualParts held = held(session, others);
+    List<PartName> doubtful = parts.stream().filter(part -> held.holding(part).isEmpty()).toList();
+    List<String> names = others.stream().map(Peer::name).toList();
+    return DetachRecord.onlyCopies(session, paths, names, doubtful).values().stream()
+        .flatMap(List::stream)
+        .toList();
   }
 
   private static List<PartName> lackedBy(

@@ -50,10 +50,13 @@ public final class AttachedBlocks {
 
   /** Reads those of an origin, and creates its znode. */
   public AttachedBlocks(Tenure tenure, String origin) {
+    this(tenure.session(), tenure.paths(), created(tenure, origin));
+  }
+
+  /** Only reads those of an origin. */
+  AttachedBlocks(Coordinator session, TablePaths paths, String origin) {
     directory = NODE + "/" + origin;
-    Coordinator session = tenure.session();
-    String path = tenure.paths().of(directory);
-    Znodes.each(session, List.of(Op.create(tenure.paths().of(NODE), ""), Op.create(path, "")));
+    String path = paths.of(directory);
     recorded = session.get(path).map(DetachRecord::parts).orElse(List.of());
     children = Znodes.data(session, path);
     for (Map.Entry<String, Znode> child : children.entrySet()) {
@@ -68,18 +71,24 @@ public final class AttachedBlocks {
     }
   }
 
+  private static String created(Tenure tenure, String origin) {
+    String root = tenure.paths().of(NODE);
+    Znodes.each(tenure.session(), List.of(Op.create(root, ""), Op.create(root + "/" + origin, "")));
+    return origin;
+  }
+
   /**
    * Names a DETACH alike on all replicas. Block numbers begin anew after a restore, so the name has
    * the time at which their counter was created.
    */
   public static String origin(Tenure tenure, PartName range) {
+    return origin(tenure.session(), tenure.paths(), range);
+  }
+
+  private static String origin(Coordinator session, TablePaths paths, PartName range) {
     return range
         + "."
-        + tenure
-            .session()
-            .get(tenure.paths().blockNumbers(range.partition()))
-            .map(Znode::createdMillis)
-            .orElse(0L);
+        + session.get(paths.blockNumbers(range.partition())).map(Znode::createdMillis).orElse(0L);
   }
 
   /** The origin of a part that no DETACH has made. The text {@code unique} has no dot. */
@@ -94,7 +103,13 @@ public final class AttachedBlocks {
 
   /** Whether an origin is known, and its block numbers have not been used again since. */
   public static boolean isCurrent(Tenure tenure, String origin) {
-    return !origin.isEmpty() && !isOwn(origin) && origin.equals(origin(tenure, range(origin)));
+    return isCurrent(tenure.session(), tenure.paths(), origin);
+  }
+
+  static boolean isCurrent(Coordinator session, TablePaths paths, String origin) {
+    return !origin.isEmpty()
+        && !isOwn(origin)
+        && origin.equals(origin(session, paths, range(origin)));
   }
 
   /** The range or the part that a DETACH has named. */

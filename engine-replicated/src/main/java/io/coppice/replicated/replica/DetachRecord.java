@@ -129,13 +129,15 @@ public final class DetachRecord {
 
   /** The ranges and parts that the recorded DETACHes have taken out of the table. */
   public static List<PartName> ranges(Tenure tenure) {
-    return current(tenure).keySet().stream().map(AttachedBlocks::range).toList();
+    return current(tenure.session(), tenure.paths()).keySet().stream()
+        .map(AttachedBlocks::range)
+        .toList();
   }
 
   /** Leaves out the records from before a FORGET PARTITION, whose block numbers are used again. */
-  private static Map<String, Znode> current(Tenure tenure) {
-    Map<String, Znode> records = new LinkedHashMap<>(origins(tenure, any -> true));
-    records.keySet().removeIf(one -> !AttachedBlocks.isCurrent(tenure, one));
+  private static Map<String, Znode> current(Coordinator session, TablePaths paths) {
+    Map<String, Znode> records = new LinkedHashMap<>(origins(session, paths, any -> true));
+    records.keySet().removeIf(one -> !AttachedBlocks.isCurrent(session, paths, one));
     return records;
   }
 
@@ -144,14 +146,21 @@ public final class DetachRecord {
    * detached. Returns them by the range of that DETACH.
    */
   public static Map<PartName, List<PartName>> onlyCopies(Tenure tenure, List<PartName> parts) {
+    return onlyCopies(
+        tenure.session(), tenure.paths(), AttachedBlocks.otherRecorders(tenure), parts);
+  }
+
+  /** The same for the parts of any replica that has yet to run the DETACH, beside some others. */
+  public static Map<PartName, List<PartName>> onlyCopies(
+      Coordinator session, TablePaths paths, List<String> others, List<PartName> parts) {
     Map<PartName, List<PartName>> byRange = new LinkedHashMap<>();
-    current(tenure)
+    current(session, paths)
         .forEach(
             (origin, node) -> {
               List<PartName> recorded = parts(node);
-              AttachedBlocks attached = new AttachedBlocks(tenure, origin);
+              AttachedBlocks attached = new AttachedBlocks(session, paths, origin);
               List<PartName> elsewhere =
-                  AttachedBlocks.otherRecorders(tenure).stream()
+                  others.stream()
                       .flatMap(other -> attached.copiesOf(other).orElse(List.of()).stream())
                       .toList();
               List<PartName> missing =
@@ -173,9 +182,9 @@ public final class DetachRecord {
   }
 
   /** Reads the records of the DETACHes with some ranges. */
-  private static Map<String, Znode> origins(Tenure tenure, Predicate<PartName> selected) {
-    Coordinator session = tenure.session();
-    String root = tenure.paths().of(AttachedBlocks.NODE);
+  private static Map<String, Znode> origins(
+      Coordinator session, TablePaths paths, Predicate<PartName> selected) {
+    String root = paths.of(AttachedBlocks.NODE);
     return Znodes.data(
         session,
         root,
@@ -187,7 +196,8 @@ public final class DetachRecord {
   /** What an ATTACH of some partitions would leave out on this replica, for each DETACH. */
   public static List<Gap> gaps(Tenure tenure, Predicate<PartName> selected) throws IOException {
     List<Gap> gaps = new ArrayList<>();
-    for (Map.Entry<String, Znode> origin : origins(tenure, selected).entrySet()) {
+    for (Map.Entry<String, Znode> origin :
+        origins(tenure.session(), tenure.paths(), selected).entrySet()) {
       List<PartName> parts = parts(origin.getValue());
       Optional<Znode> own = tenure.session().get(ownCopies(tenure, origin.getKey()));
       List<PartName> copies =

@@ -202,6 +202,47 @@ class LastCopyTest {
 
   @ParameterizedTest
   @EnumSource(Removal.class)
+  void theOnlyCopyOfAPendingDetachIsNotDeleted(Removal removal) {
+    lag(removal.table);
+    cluster.sql(b, "SYSTEM STOP REPLICATION QUEUES");
+    cluster.sql(a, "ALTER TABLE " + removal.table + " DETACH PARTITION ALL");
+    List<String> znodes = znodesOfB();
+
+    switch (removal.way) {
+      case KEEPS -> {
+        cluster.sql(b, removal.statements());
+        world.run(Duration.ofSeconds(30));
+        assertThat(b.engine().leavingReplicas().statuses())
+            .singleElement()
+            .satisfies(kept -> assertThat(kept.reason()).contains("detached parts"));
+      }
+      case REFUSED ->
+          assertRefused(() -> cluster.sql(b, removal.statements()), "that the replicas [a] lack");
+      case REFUSED_FROM_AFAR -> {
+        db.takeAway(b);
+        assertRefused(() -> cluster.sql(a, removal.statements()), "that the replicas [a] lack");
+        assertThat(znodesOfB()).isEqualTo(znodes);
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aPartThatAnotherReplicaDetachesIsNoLastCopy(boolean later) {
+    lag("d.t");
+    fetched("d.t");
+    db.takeAway(b);
+    cluster.sql(a, "SYSTEM " + (later ? "STOP" : "START") + " REPLICATION QUEUES");
+    cluster.sql(a, "ALTER TABLE d.t DETACH PARTITION ALL SETTINGS alter_sync = " + (later ? 0 : 1));
+
+    cluster.sql(a, "SYSTEM DROP REPLICA 'b' FROM TABLE d.t");
+
+    cluster.sql(a, "SYSTEM START REPLICATION QUEUES", "ALTER TABLE d.t ATTACH PARTITION ALL");
+    assertThat(fetched("d.t")).containsExactly("1", "2");
+  }
+
+  @ParameterizedTest
+  @EnumSource(Removal.class)
   void theSettingGivesTheRowsUpAndTheStatusSaysSo(Removal removal) {
     lag(removal.table);
     if (removal.way == Way.REFUSED_FROM_AFAR) {
