@@ -19,6 +19,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.UnaryOperator;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -111,22 +112,21 @@ class SplitClaimsTest {
 
   @Test
   void aTableThatRecordsNoSizesIsCaught() {
-    assertThatThrownBy(
-            () ->
-                race(
-                    1,
-                    WithoutClaims::new,
-                    SIZED_IN_ONE_PARTITION.formatted(6),
-                    SIZED_IN_ONE_PARTITION.formatted(2)))
-        .hasMessageContaining("rows of the shard");
+    assertCaughtWithoutClaims(
+        SIZED_IN_ONE_PARTITION.formatted(6), SIZED_IN_ONE_PARTITION.formatted(2));
   }
 
   @Test
   void aShardThatRecordsNoClaimsIsCaught() {
+    assertCaughtWithoutClaims(INSERT.formatted(1, "ASC"), INSERT.formatted(1, "DESC"));
+  }
+
+  /** The two inserts overlap only with some seeds. */
+  private static void assertCaughtWithoutClaims(String one, String other) {
     assertThatThrownBy(
             () ->
-                race(
-                    1, WithoutClaims::new, INSERT.formatted(1, "ASC"), INSERT.formatted(1, "DESC")))
+                LongStream.rangeClosed(1, 20)
+                    .forEach(seed -> race(seed, WithoutClaims::new, one, other)))
         .hasMessageContaining("rows of the shard");
   }
 
