@@ -17,6 +17,9 @@ import java.util.stream.Collectors;
 
 /** The model of an insert: its rows, its deduplication ids, its producer and the view. */
 final class Inserts {
+  /** Begins the identity of an id that a different insert has passed. */
+  private static final String PASSED = "passed ";
+
   /** A position that the model takes from the engine, because it follows rules of its own. */
   private static final long OPEN_POSITION = -1;
 
@@ -283,7 +286,7 @@ final class Inserts {
   private static void take(ModelTable table, InsertId id, InsertId.Use use) {
     InsertId.Use before = table.ids.put(id, use);
     if (before != null && before.disturbed() && !before.insert().equals(use.insert())) {
-      table.ids.put(new InsertId("passed " + before.insert(), id.partition()), before.uncertain());
+      table.ids.put(new InsertId(PASSED + before.insert(), id.partition()), before.uncertain());
     }
   }
 
@@ -473,9 +476,20 @@ final class Inserts {
         !table.replicated()
             || change.sets("async_insert")
             || table.varies
-            || change.state().hasOtherIds;
+            || change.state().hasOtherIds
+            || mayLackPassedId(table, rows);
     return (isCertain(table, use) && (use.insert().equals(insert) || !byWholeBlocks))
         || change.either();
+  }
+
+  /** A different insert finds the id of some rows only behind the older id that it has passed. */
+  private static boolean mayLackPassedId(ModelTable table, List<Map<String, Long>> rows) {
+    return table.hasDropped
+        && table.ids.entrySet().stream()
+            .filter(id -> id.getKey().identity().startsWith(PASSED))
+            .anyMatch(
+                id ->
+                    rows.stream().anyMatch(row -> id.getValue().serials().contains(row.get("v"))));
   }
 
   /** A part that a DELETE or a TTL has emptied may lose its ids, although its rows are back. */

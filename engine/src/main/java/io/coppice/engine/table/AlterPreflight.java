@@ -254,20 +254,22 @@ public final class AlterPreflight {
             () -> column.expression().isEmpty() || !triesDefaults && !column.type().isArray());
   }
 
-  /** Whether an ALTER converts a column to a type that may not hold all of its values. */
+  /**
+   * Whether an ALTER converts a column to a type that may not hold all of its values, also on the
+   * way to another type.
+   */
   public boolean narrows(Alteration alteration) {
     TableDefinition after = table.definition(alteration.create());
-    return alteration.converted().stream()
-        .anyMatch(
-            name ->
-                before
-                    .column(name)
-                    .flatMap(
-                        from ->
-                            after
-                                .column(name)
-                                .filter(to -> ValueLoss.isPossible(from.type(), to.type())))
-                    .isPresent());
+    for (Alter.ModifyColumn modify : conversions(alteration, after)) {
+      String name = modify.column().name();
+      DataType from = before.column(name).orElseThrow().type();
+      if (ValueLoss.isPossible(from, after.column(name).orElseThrow().type())
+          || (Collections.frequency(alteration.converted(), name) > 1
+              && ValueLoss.isPossible(from, modify.column().type().orElseThrow()))) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private void requireFollows(Part part, Alteration alteration, TableDefinition after)
