@@ -228,6 +228,10 @@ public final class TableState {
     this.linkedFiles = new LinkedFiles(parts, disks, config.time());
     this.mutations =
         Mutations.read(disks.listed(), (command, part) -> concerns(command, part, definition()));
+    if (mutations.last() > 0 && !readOnly && durability == Durability.DURABLE) {
+      // A killed process may have left a mutation's file unsynced, and a BACKUP would copy it.
+      disks.home().syncDirectory("");
+    }
     this.ownRestores = new RestoreFile(directory);
     this.cancelled = new CancelledParts(disks.home());
     lastBlock.set(mutations.last());
