@@ -147,6 +147,12 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
       return parts.stream().map(part -> earlier(List.of(part)).hasRows()).distinct().count() > 1;
     }
 
+    /** Whether a different insert has stored one of these parts, as the ids of their files show. */
+    default boolean hasFilesOfOther(List<WrittenPart> written, List<PartIds> parts)
+        throws IOException {
+      return false;
+    }
+
     /**
      * Throws if a different insert with the same token makes the table drop only some parts. Every
      * commit checks that too, but a replica has taken the token's claims by then.
@@ -693,6 +699,14 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
     for (long block : wholeBlocks) {
       List<Integer> places = places(block, Optional.empty()).boxed().toList();
       List<PartIds> own = places.stream().map(given::get).toList();
+      List<WrittenPart> files = places.stream().map(written::get).toList();
+      // The views ran before these files existed, so their rows could not be left out.
+      if (!earlier.isCertain()
+          && token.isEmpty()
+          && mayConflict()
+          && commit.hasFilesOfOther(files, own)) {
+        throw countedAgain(false);
+      }
       // A view that had the whole block may have got another query since.
       if (!views().orElseThrow().repeatsWhole(block)
           && !(earlier.hasAlias() && commit.earlier(own).hasAlias())) {
@@ -712,7 +726,7 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
                   .withNote(note.withAlias(BlockNote.shifted(shared.getAsLong(), offsets.get(i)))));
         }
       } else if ((earlier.hasRows() || !earlier.isCertain())
-          && commit.hasForgottenSome(places.stream().map(written::get).toList(), own)) {
+          && commit.hasForgottenSome(files, own)) {
         throw new EngineException(
             ErrorCode.DUPLICATE_DATA_PART,
             "the table recognizes only some partitions of the inserted block as"
@@ -798,19 +812,23 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
   private EarlierAttempts requireNoConflict(List<PartIds> ids, boolean stored) {
     EarlierAttempts earlier = commit.earlier(ids);
     if (earlier.conflicts() || !leftOut.containsAll(earlier.ofOthers())) {
-      throw EngineException.of(
-          ErrorCode.DUPLICATE_DATA_PART,
-          "the table already got some of these rows from a different insert, and a"
-              + " materialized view that needs whole blocks, such as one with LIMIT or HAVING,"
-              + " would count them again; %s",
-          stored
-              ? "the table has stored the other rows, but its views lack them. Add those rows to the views' target tables with INSERT SELECT"
-              : "nothing was stored. To retry the earlier insert, send exactly its rows again. Send new rows in a separate insert. With deduplicate_insert = 'disable' all rows are stored again, which doubles those that the table already has");
+      throw countedAgain(stored);
     }
     if (!earlier.ofOthers().containsAll(leftOut)) {
       throw PartIds.overtaken();
     }
     return earlier;
+  }
+
+  private static EngineException countedAgain(boolean stored) {
+    return EngineException.of(
+        ErrorCode.DUPLICATE_DATA_PART,
+        "the table already got some of these rows from a different insert, and a"
+            + " materialized view that needs whole blocks, such as one with LIMIT or HAVING,"
+            + " would count them again; %s",
+        stored
+            ? "the table has stored the other rows, but its views lack them. Add those rows to the views' target tables with INSERT SELECT"
+            : "nothing was stored. To retry the earlier insert, send exactly its rows again. Send new rows in a separate insert. With deduplicate_insert = 'disable' all rows are stored again, which doubles those that the table already has");
   }
 
   private List<PartIds> ids(List<PartIdentity> parts) {

@@ -253,6 +253,28 @@ public final class ReplicaIds {
         notes);
   }
 
+  /**
+   * Whether the table has one of some parts from a different insert. Usually 1 RTT.
+   *
+   * @param ids the znodes of each part
+   */
+  public static boolean hasSomeOfOther(Tenure tenure, List<PartIds> parts, List<DedupIds.Ids> ids) {
+    List<DedupIds.Ids> live = new StaleIds(tenure).pass(ids);
+    Map<String, Znode> known =
+        DroppedIds.readLive(
+            tenure, live.stream().flatMap(one -> one.all().stream()).distinct().toList());
+    for (int i = 0; i < parts.size(); i++) {
+      Optional<InsertNote> own = parts.get(i).insert();
+      if (own.isPresent()
+          && live.get(i).all().stream()
+              .filter(known::containsKey)
+              .anyMatch(id -> own.get().differsFrom(known.get(id).text()))) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   /** Whether a different insert could make the table drop only some of these parts of a token. */
   public boolean mayBeHalfStored(List<PartIds> parts) {
     return upgraded

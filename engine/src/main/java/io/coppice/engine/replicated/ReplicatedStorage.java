@@ -568,13 +568,26 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
       @Override
       public boolean hasForgottenSome(List<WrittenPart> written, List<PartIds> parts)
           throws IOException {
+        List<DedupIds.Ids> ids = idsWithFiles(written, parts);
+        return protocol.tenures().during(tenure -> DedupIds.hasForgottenSome(tenure, ids));
+      }
+
+      @Override
+      public boolean hasFilesOfOther(List<WrittenPart> written, List<PartIds> parts)
+          throws IOException {
+        List<DedupIds.Ids> ids = idsWithFiles(written, parts);
+        return protocol.tenures().during(tenure -> ReplicaIds.hasSomeOfOther(tenure, parts, ids));
+      }
+
+      private List<DedupIds.Ids> idsWithFiles(List<WrittenPart> written, List<PartIds> parts)
+          throws IOException {
         ReplicaIds znodes = new ReplicaIds(replica, asked.version(), false);
         List<DedupIds.Ids> ids = new ArrayList<>();
         for (WrittenPart part : written) {
           Disk files = table.directory().within(temporary + "_" + part.name());
           ids.add(znodes.ofWritten(parts.get(ids.size()), part, PartHeader.of(files)));
         }
-        return protocol.tenures().during(tenure -> DedupIds.hasForgottenSome(tenure, ids));
+        return ids;
       }
 
       @Override

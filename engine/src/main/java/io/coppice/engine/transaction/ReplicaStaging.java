@@ -88,6 +88,12 @@ public final class ReplicaStaging implements TableInsert.Commit {
   }
 
   @Override
+  public boolean hasFilesOfOther(List<WrittenPart> written, List<PartIds> parts)
+      throws IOException {
+    return alone.hasFilesOfOther(written, parts);
+  }
+
+  @Override
   public boolean besideFormerIds() {
     return alone.besideFormerIds();
   }
