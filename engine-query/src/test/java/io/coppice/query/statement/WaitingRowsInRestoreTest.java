@@ -155,8 +155,12 @@ class WaitingRowsInRestoreTest {
   void otherInsertsGoOnWaiting() throws IOException {
     run(VIEW + "k > 0", INSERT.formatted("s"));
     interrupt();
-    assertThat(run(INSERT.formatted("s"), "SELECT count() FROM s")).isEqualTo("0");
-    assertThat(run(FLUSH, "SELECT count() FROM s")).isEqualTo("2");
+    assertThat(engine.asyncInserts().waiting()).hasSize(1);
+    // RESTORE has changed the catalog, so the next insert has the first one written meanwhile.
+    run(INSERT.formatted("s").replace("(8)", "(9)"));
+    assertThat(engine.asyncInserts().waiting()).hasSize(1);
+    assertThat(run("SELECT count() FROM s WHERE k = 9")).isEqualTo("0");
+    assertThat(run(FLUSH, "SELECT k FROM s ORDER BY k")).isEqualTo("8\n9");
   }
 
   /** Regression: the view failed after its source had committed, so a retry doubled the row. */
