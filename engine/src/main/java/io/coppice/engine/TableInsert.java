@@ -701,10 +701,7 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
       List<PartIds> own = places.stream().map(given::get).toList();
       List<WrittenPart> files = places.stream().map(written::get).toList();
       // The views ran before these files existed, so their rows could not be left out.
-      if (!earlier.isCertain()
-          && token.isEmpty()
-          && mayConflict()
-          && commit.hasFilesOfOther(files, own)) {
+      if (token.isEmpty() && mayConflict() && commit.hasFilesOfOther(files, own)) {
         throw countedAgain(false);
       }
       // A view that had the whole block may have got another query since.

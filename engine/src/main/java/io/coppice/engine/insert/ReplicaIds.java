@@ -200,6 +200,11 @@ public final class ReplicaIds {
         .findFirst();
   }
 
+  /** Whether the table may know a part only by its files. {@link #earlier} would not find it. */
+  public boolean mayHaveIdsOfFiles() {
+    return !byIdentity || replica.shard().hasOldIds();
+  }
+
   /** Asks the coordinator for the ids of some parts. 1 RTT. */
   public EarlierAttempts earlier(Tenure tenure, List<PartIds> parts) {
     return earlier(tenure, parts, Map.of());
@@ -211,8 +216,6 @@ public final class ReplicaIds {
     boolean former =
         parts.stream().anyMatch(part -> find(part.former(), known).isPresent())
             || known.keySet().stream().anyMatch(CompanionIds::isCompanion);
-    // The ids that come from files were not asked for.
-    boolean certain = byIdentity && !replica.shard().hasOldIds();
     boolean conflicts = parts.stream().anyMatch(part -> conflicts(part, known));
     Set<Integer> ofOthers = new HashSet<>();
     if (conflicts && !parts.get(0).hasToken()) {
@@ -247,7 +250,7 @@ public final class ReplicaIds {
     return new EarlierAttempts(
         !known.isEmpty(),
         former || (known.isEmpty() && !byIdentity),
-        certain,
+        !mayHaveIdsOfFiles(),
         conflicts,
         conflicts ? Set.of() : ofOthers,
         notes);
