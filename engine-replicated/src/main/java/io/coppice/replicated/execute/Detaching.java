@@ -15,10 +15,12 @@ import io.coppice.replicated.queue.VirtualParts;
 import io.coppice.replicated.replica.AttachedBlocks;
 import io.coppice.replicated.replica.DetachRecord;
 import io.coppice.replicated.replica.DetachedNotes;
+import io.coppice.replicated.replica.FormerSchema;
 import io.coppice.replicated.replica.LocalTable;
 import io.coppice.replicated.replica.LocalTable.Leaving;
 import io.coppice.replicated.replica.PartRegistry;
 import io.coppice.replicated.replica.Peer;
+import io.coppice.replicated.replica.RecomputingAlters;
 import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.replica.Tenure;
 import io.coppice.replicated.replica.UnfinishedMutations;
@@ -115,7 +117,9 @@ public final class Detaching {
           leaving.add(prepare(part, until));
         }
       }
-      return replica.local().detach(leaving, version, () -> place(leaving, origin));
+      int oldest = leaving.stream().mapToInt(one -> one.version(version)).min().orElse(version);
+      List<FormerSchema> missed = RecomputingAlters.between(tenure, oldest, version);
+      return replica.local().detach(leaving, version, missed, () -> place(leaving, origin));
     } finally {
       leaving.stream()
           .filter(Detaching::isRewritten)

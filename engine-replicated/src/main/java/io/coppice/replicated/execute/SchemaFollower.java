@@ -18,6 +18,7 @@ import io.coppice.replicated.queue.VirtualParts;
 import io.coppice.replicated.replica.FormerSchema;
 import io.coppice.replicated.replica.LocalTable;
 import io.coppice.replicated.replica.Peer;
+import io.coppice.replicated.replica.RecomputingAlters;
 import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.replica.SchemaHistory;
 import io.coppice.replicated.replica.TablePaths;
@@ -153,7 +154,9 @@ public final class SchemaFollower {
       FormerSchema.download(tenure);
       local.adopt(
           create -> schema.commenting(same ? create : schema.appliedTo(create)),
-          history.continued(version, tenure.log().mutations()));
+          history.continued(version, tenure.log().mutations()),
+          // A new replica has the last definition, although its history begins at version 0.
+          same ? List.of() : RecomputingAlters.between(tenure, history.version(), version));
     }
     inPlace = altered && tenure.peers().stream().anyMatch(Peer::classic);
     adopted = Optional.of(schema);

@@ -25,6 +25,7 @@ import io.coppice.replicated.queue.VirtualParts;
 import io.coppice.replicated.replica.BlockLocks;
 import io.coppice.replicated.replica.FormerSchema;
 import io.coppice.replicated.replica.Peer;
+import io.coppice.replicated.replica.RecomputingAlters;
 import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.replica.SchemaHistory;
 import io.coppice.replicated.replica.TablePaths;
@@ -364,6 +365,9 @@ public final class Alters {
             ? Op.set(paths.columns(), after.columns(), before.columnsVersion())
             : Op.check(paths.columns(), before.columnsVersion()));
     ops.add(Op.set(paths.mutations(), "", mutationsVersion));
+    if (alterVersion >= 0 && replica.local().recomputes(change.create(), mutation)) {
+      ops.add(RecomputingAlters.record(tenure, new FormerSchema(alterVersion, after)));
+    }
     int entryIndex = ops.size();
     if (alterVersion >= 0) {
       ops.add(

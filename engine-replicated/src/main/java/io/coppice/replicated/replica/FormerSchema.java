@@ -69,11 +69,10 @@ public record FormerSchema(int version, TableSchema schema) {
       return true;
     }
     Znodes.each(tenure.session(), List.of(Op.create(tenure.paths().of(NODE), "")));
-    String text = schema.metadata().length() + "\n" + schema.metadata() + schema.columns();
     return tenure.multi(
             List.of(
                 Op.check(tenure.paths().metadata(), version),
-                Op.create(new Name(version, finished).path(tenure), text)))
+                Op.create(new Name(version, finished).path(tenure), text())))
         instanceof MultiResult.Committed;
   }
 
@@ -105,7 +104,11 @@ public record FormerSchema(int version, TableSchema schema) {
     }
   }
 
-  private static FormerSchema parse(int version, String text) {
+  String text() {
+    return schema.metadata().length() + "\n" + schema.metadata() + schema.columns();
+  }
+
+  static FormerSchema parse(int version, String text) {
     int start = text.indexOf('\n') + 1;
     int end = start + Integer.parseInt(text.substring(0, start - 1));
     return new FormerSchema(

@@ -51,15 +51,22 @@ public interface LocalTable {
   /** That of the definition of now. */
   SchemaHistory history();
 
-  /** Changes definition and history, durably and at once. */
-  void adopt(UnaryOperator<CreateTable> change, SchemaHistory history);
+  /**
+   * Changes definition and history, durably and at once.
+   *
+   * @param skipped the {@link RecomputingAlters} between the two definitions
+   */
+  void adopt(UnaryOperator<CreateTable> change, SchemaHistory history, List<FormerSchema> skipped);
+
+  /** Whether an ALTER with this result and mutation is one of the {@link RecomputingAlters}. */
+  boolean recomputes(CreateTable after, List<Command> mutation);
 
   /**
    * Changes the definition and begins the history anew. If that changes anything, inserts that have
    * begun are refused, because no history tells any more what became of their columns.
    */
   default void adoptRestored(UnaryOperator<CreateTable> change) {
-    adopt(change, SchemaHistory.NONE);
+    adopt(change, SchemaHistory.NONE, List.of());
   }
 
   /** Keeps a copy of the {@link RestoresZnode}, before the replica goes by that text. */
@@ -213,16 +220,29 @@ public interface LocalTable {
    * @param directory in the table's: the part's own, or a temporary one
    * @param missed the mutations that the files have not gone through, in order
    */
-  record Leaving(PartName part, String directory, List<MutationEntry> missed) {}
+  record Leaving(PartName part, String directory, List<MutationEntry> missed) {
+    /**
+     * The version of the schema before the first ALTER among those mutations, or else {@code now}.
+     */
+    public int version(int now) {
+      return missed.stream()
+          .mapToInt(one -> one.alterVersion() - 1)
+          .filter(before -> before >= 0)
+          .reduce(now, Math::min);
+    }
+  }
 
   /**
    * Records for ATTACH the ALTERs that parts have missed, and then has them put into {@code
    * detached/}. It may be repeated. No ALTER is followed meanwhile.
    *
    * @param version of the schema, before the parts were prepared
+   * @param missed the {@link RecomputingAlters} that some of the parts have missed
    * @return false, and nothing is done, if the schema has another version now
    */
-  default boolean detach(List<Leaving> parts, int version, Tenure.Work placing) throws IOException {
+  default boolean detach(
+      List<Leaving> parts, int version, List<FormerSchema> missed, Tenure.Work placing)
+      throws IOException {
     placing.run();
     return true;
   }

@@ -2,14 +2,8 @@ package io.coppice.simulation.story;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.coppice.base.disk.AtomicFile;
-import io.coppice.base.disk.Disk;
 import io.coppice.base.error.ErrorCode;
-import io.coppice.engine.catalog.Layout;
 import io.coppice.simulation.SimReplica;
-import java.time.Duration;
-import java.util.HashMap;
-import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -20,8 +14,6 @@ class FrozenOnAnotherReplicaTest extends TwoReplicas {
   private static final String PART = "0_0_0_0";
   private static final String ATTACH = "ALTER TABLE t ATTACH PARTITION 0";
   private static final String KEPT = "finished_mutations_to_keep = 1";
-
-  private final Map<String, byte[]> frozen = new HashMap<>();
 
   private void alter(String... commands) {
     for (String command : commands) {
@@ -35,36 +27,14 @@ class FrozenOnAnotherReplicaTest extends TwoReplicas {
     alter("ADD COLUMN w Int32");
     a.sql("INSERT INTO t VALUES (0, 1, 20, 300)");
     a.sql("ALTER TABLE t FREEZE WITH NAME 'f'");
-    a.call(
-        Duration.ofMinutes(1),
-        engine -> {
-          Disk part = a.disk().within("shadow/f/" + Layout.store(a.table("t").uuid()) + "/" + PART);
-          for (Disk.Entry file : part.list("")) {
-            frozen.put(file.name(), part.readAll(file.name(), Integer.MAX_VALUE));
-          }
-          return frozen;
-        });
     alter("DROP PARTITION 0");
-  }
-
-  private void copyTo(SimReplica machine) {
-    machine.call(
-        Duration.ofMinutes(1),
-        engine -> {
-          Disk table = machine.table("t").directory();
-          table.createDirectories("detached/" + PART);
-          for (Map.Entry<String, byte[]> file : frozen.entrySet()) {
-            AtomicFile.write(table, "detached/" + PART + "/" + file.getKey(), file.getValue());
-          }
-          return table;
-        });
   }
 
   private SimReplica joined(String columns) {
     SimReplica c = world.add("c");
     c.sql(table("t", KEPT).replace("v Int32", columns));
     seconds(5);
-    copyTo(c);
+    copyFrozen(a, "f", c);
     return c;
   }
 
@@ -72,7 +42,7 @@ class FrozenOnAnotherReplicaTest extends TwoReplicas {
   void followsTheAltersSinceTheFreeze() {
     freeze();
     alter("DROP COLUMN w", "RENAME COLUMN v TO w");
-    copyTo(b);
+    copyFrozen(a, "f", b);
     b.sql(ATTACH);
     endsWith(1);
     assertThat(a.sql("SELECT w FROM t")).containsExactly("20");
@@ -98,7 +68,7 @@ class FrozenOnAnotherReplicaTest extends TwoReplicas {
     c.sql(ATTACH + " SETTINGS coppice_allow_value_loss = 1");
     assertThat(c.sql("SELECT v + w FROM t")).containsExactly("320");
     alter("DROP PARTITION 0");
-    copyTo(b);
+    copyFrozen(a, "f", b);
     b.sql(ATTACH);
     assertThat(b.sql("SELECT v + w FROM t")).containsExactly("20");
   }
@@ -109,7 +79,7 @@ class FrozenOnAnotherReplicaTest extends TwoReplicas {
     world.everywhere("DROP TABLE t SYNC");
     create();
     alter("ADD COLUMN w Int32", "DROP COLUMN w", "ADD COLUMN w Int32");
-    copyTo(b);
+    copyFrozen(a, "f", b);
     b.sql(ATTACH);
     assertThat(b.sql("SELECT v + w FROM t")).containsExactly("320");
   }

@@ -2,6 +2,9 @@ package io.coppice.simulation.story;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.disk.AtomicFile;
+import io.coppice.base.disk.Disk;
+import io.coppice.base.disk.DiskPath;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.seed.Seeds;
@@ -14,6 +17,7 @@ import io.coppice.engine.InsertResult;
 import io.coppice.replicated.table.ReplicatedTable;
 import io.coppice.simulation.SimReplica;
 import io.coppice.simulation.SimWorld;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -21,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -123,6 +128,41 @@ abstract class TwoReplicas {
         org.junit.jupiter.api.Assertions.assertThrows(EngineException.class, call::run);
     assertThat(error.code()).as(error.getMessage()).isEqualTo(code);
     return error.getMessage();
+  }
+
+  /** Copies the parts of t that a FREEZE has named into another machine's {@code detached/}. */
+  static void copyFrozen(SimReplica from, String name, SimReplica to) {
+    Map<String, byte[]> files =
+        from.call(
+            Duration.ofMinutes(1),
+            engine -> {
+              Map<String, byte[]> read = new TreeMap<>();
+              // The table may have another UUID by now.
+              Disk frozen = onlyChild(onlyChild(from.disk().within("shadow/" + name + "/store")));
+              for (Disk.Entry part : frozen.list("")) {
+                for (Disk.Entry file : frozen.list(part.name())) {
+                  String path = part.name() + "/" + file.name();
+                  read.put("detached/" + path, frozen.readAll(path, Integer.MAX_VALUE));
+                }
+              }
+              return read;
+            });
+    to.call(
+        Duration.ofMinutes(1),
+        engine -> {
+          Disk table = to.table("t").directory();
+          for (Map.Entry<String, byte[]> file : files.entrySet()) {
+            table.createDirectories(DiskPath.parent(file.getKey()));
+            AtomicFile.write(table, file.getKey(), file.getValue());
+          }
+          return table;
+        });
+  }
+
+  private static Disk onlyChild(Disk directory) throws IOException {
+    List<Disk.Entry> entries = directory.list("");
+    assertThat(entries).hasSize(1);
+    return directory.within(entries.get(0).name());
   }
 
   /** Damages a part, and has it found. */

@@ -131,14 +131,7 @@ public final class Recomputation {
    */
   public static List<Command> completed(
       TableDefinition before, TableDefinition after, List<Command> history) {
-    Former former = Former.of(before, history);
-    Set<String> revalued = new TreeSet<>();
-    for (ColumnDefinition now : after.columns()) {
-      ColumnDefinition old = former.columns().get(now.name());
-      if (old != null && revalued(old, now, former)) {
-        revalued.add(now.name());
-      }
-    }
+    Set<String> revalued = revaluedColumns(before, after, history);
     if (revalued.isEmpty()) {
       return history;
     }
@@ -151,6 +144,24 @@ public final class Recomputation {
       commands.add(new Alter.MaterializeTtl(Optional.empty()));
     }
     return commands;
+  }
+
+  /**
+   * The columns whose functions give other values after some ALTERs.
+   *
+   * @param commands of those ALTERs; only renames and drops matter
+   */
+  public static Set<String> revaluedColumns(
+      TableDefinition before, TableDefinition after, List<Command> commands) {
+    Former former = Former.of(before, commands);
+    Set<String> revalued = new TreeSet<>();
+    for (ColumnDefinition now : after.columns()) {
+      ColumnDefinition old = former.columns().get(now.name());
+      if (old != null && revalued(old, now, former)) {
+        revalued.add(now.name());
+      }
+    }
+    return revalued;
   }
 
   /**

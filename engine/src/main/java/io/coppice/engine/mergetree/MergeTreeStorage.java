@@ -461,7 +461,11 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
       mutations.add(alteration.mutation());
     }
     Map<String, String> missed =
-        DetachedHistory.after(table, alteration.create(), alteration.mutation());
+        DetachedHistory.after(
+            table,
+            alteration.create(),
+            DetachedHistory.ofAlter(
+                table.definition(), table.definition(alteration.create()), alteration.mutation()));
     if (!rows.isEmpty()) {
       RowRules.check(table.definition(alteration.create()), rows); // an ALTER may have come between
       mutations.add(rows);

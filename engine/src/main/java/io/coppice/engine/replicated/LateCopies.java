@@ -6,6 +6,7 @@ import io.coppice.engine.table.DetachedHistory;
 import io.coppice.engine.table.TableState;
 import io.coppice.language.statement.Alter.Command;
 import io.coppice.parts.set.Part;
+import io.coppice.replicated.replica.FormerSchema;
 import io.coppice.replicated.replica.LocalTable.Leaving;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -20,13 +21,14 @@ final class LateCopies {
   private LateCopies() {}
 
   /** The {@link DetachedHistory} to write before the copies appear; empty if they miss nothing. */
-  static Map<String, String> record(TableState table, List<Leaving> parts) throws IOException {
-    List<DetachedHistory.Arrival> arrivals = missedBy(table, parts);
+  static Map<String, String> record(
+      TableState table, List<Leaving> parts, List<FormerSchema> recomputing) throws IOException {
+    List<DetachedHistory.Arrival> arrivals = missedBy(table, parts, recomputing);
     return arrivals.isEmpty() ? Map.of() : DetachedHistory.arriving(table, arrivals);
   }
 
-  private static List<DetachedHistory.Arrival> missedBy(TableState table, List<Leaving> parts)
-      throws IOException {
+  private static List<DetachedHistory.Arrival> missedBy(
+      TableState table, List<Leaving> parts, List<FormerSchema> recomputing) throws IOException {
     ReplicaSchema shape = table.present().shape();
     int version = shape.history().version();
     List<DetachedHistory.Arrival> arrivals = new ArrayList<>();
@@ -42,11 +44,9 @@ final class LateCopies {
                       ? table.partSet().part(one.part()).flatMap(Part::loaded).orElseThrow()
                       : table.partSet().open(files, one.part())));
       commands.addAll(
-          DetachedHistory.recomputing(
-              one.missed().stream()
-                  .filter(entry -> 0 <= entry.alterVersion() && entry.alterVersion() <= version)
-                  .flatMap(entry -> entry.parsedCommands().orElse(List.of()).stream())
-                  .toList()));
+          new MissedAlters(
+                  table, one.version(version), recomputing, shape.history(), shape.definition())
+              .recomputations(one.missed()));
       if (!commands.isEmpty()) {
         arrivals.add(new DetachedHistory.Arrival(one.part(), files, commands));
       }

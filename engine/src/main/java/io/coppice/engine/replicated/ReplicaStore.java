@@ -158,27 +158,38 @@ final class ReplicaStore implements LocalTable {
   }
 
   @Override
-  public void adopt(UnaryOperator<CreateTable> change, SchemaHistory history) {
+  public void adopt(
+      UnaryOperator<CreateTable> change, SchemaHistory history, List<FormerSchema> skipped) {
     // The wait for asynchronous inserts is outside the monitor, which a DETACH needs too.
     if (history.since(history().version()).stream()
         .anyMatch(command -> ViewRules.removed(command).isPresent())) {
-      storage.context().alters().follow(table.name(), () -> store(change, history));
+      storage.context().alters().follow(table.name(), () -> store(change, history, skipped));
     } else {
-      store(change, history);
+      store(change, history, skipped);
     }
   }
 
   @Override
-  public synchronized void adoptRestored(UnaryOperator<CreateTable> change) {
-    store(change, SchemaHistory.NONE, table::becomeRestored);
+  public boolean recomputes(CreateTable after, List<Command> mutation) {
+    return !Recomputation.revaluedColumns(table.definition(), table.definition(after), mutation)
+        .isEmpty();
   }
 
-  private synchronized void store(UnaryOperator<CreateTable> change, SchemaHistory history) {
-    store(change, history, altered -> table.become(altered, history));
+  @Override
+  public synchronized void adoptRestored(UnaryOperator<CreateTable> change) {
+    store(change, SchemaHistory.NONE, List.of(), table::becomeRestored);
+  }
+
+  private synchronized void store(
+      UnaryOperator<CreateTable> change, SchemaHistory history, List<FormerSchema> skipped) {
+    store(change, history, skipped, altered -> table.become(altered, history));
   }
 
   private void store(
-      UnaryOperator<CreateTable> change, SchemaHistory history, Consumer<TableEntry> then) {
+      UnaryOperator<CreateTable> change,
+      SchemaHistory history,
+      List<FormerSchema> skipped,
+      Consumer<TableEntry> then) {
     CreateTable after = change.apply(create());
     // Either refuses what could not be opened again.
     TableDefinition definition = TableState.definition(after, Durability.FAST, profile());
@@ -186,12 +197,10 @@ final class ReplicaStore implements LocalTable {
     if (!history.equals(history())) {
       files.put(SchemaHistory.FILE, history.text());
       try {
-        files.putAll(
-            DetachedHistory.after(
-                table,
-                after,
-                Recomputation.completed(
-                    table.definition(), definition, history.since(history().version()))));
+        List<Command> missed =
+            new MissedAlters(table, history().version(), skipped, history, definition)
+                .commands(table.definition());
+        files.putAll(DetachedHistory.after(table, after, missed));
       } catch (IOException e) {
         throw new EngineException(
             ErrorCode.CANNOT_READ_FROM_FILE_DESCRIPTOR,
@@ -238,12 +247,13 @@ final class ReplicaStore implements LocalTable {
   }
 
   @Override
-  public synchronized boolean detach(List<Leaving> parts, int version, Tenure.Work placing)
+  public synchronized boolean detach(
+      List<Leaving> parts, int version, List<FormerSchema> missed, Tenure.Work placing)
       throws IOException {
     if (history().version() != version) {
       return false;
     }
-    storeFiles(LateCopies.record(table, parts));
+    storeFiles(LateCopies.record(table, parts, missed));
     placing.run(); // later ALTERs are recorded when they are followed
     return true;
   }
@@ -263,7 +273,7 @@ final class ReplicaStore implements LocalTable {
 
   /** Changes what is this replica's own: settings and the comment. */
   synchronized void adopt(UnaryOperator<CreateTable> change) {
-    adopt(change, history());
+    adopt(change, history(), List.of());
   }
 
   @Override

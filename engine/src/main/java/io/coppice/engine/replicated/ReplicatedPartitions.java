@@ -39,7 +39,9 @@ import io.coppice.replicated.plan.Awaited;
 import io.coppice.replicated.plan.Partitions;
 import io.coppice.replicated.plan.ShardMove;
 import io.coppice.replicated.queue.VirtualParts;
+import io.coppice.replicated.replica.FormerSchema;
 import io.coppice.replicated.replica.PartForms;
+import io.coppice.replicated.replica.RecomputingAlters;
 import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.replica.SchemaHistory;
 import io.coppice.replicated.replica.SharedHolds;
@@ -455,12 +457,13 @@ public final class ReplicatedPartitions {
     SchemaHistory history = store.history();
     List<Alter.Command> missed = new ArrayList<>(history.since(version));
     // The schema's history lacks MATERIALIZE COLUMN, so the mutations of the ALTERs are asked.
+    List<FormerSchema> recomputing =
+        protocol
+            .tenures()
+            .during(tenure -> RecomputingAlters.between(tenure, version, history.version()));
     List<Alter.Command> ofAlters =
-        protocol.mutations().stream()
-            .map(MutationStatus::entry)
-            .filter(one -> version < one.alterVersion() && one.alterVersion() <= history.version())
-            .flatMap(one -> one.parsedCommands().orElse(List.of()).stream())
-            .toList();
+        new MissedAlters(table, version, recomputing, history, table.definition())
+            .recomputations(protocol.mutations().stream().map(MutationStatus::entry).toList());
     missed.addAll(intake.recomputations(detached, ofAlters));
     if (version < history.version() && !table.definition().ttl().isEmpty()) {
       missed.add(new Alter.MaterializeTtl(Optional.empty()));

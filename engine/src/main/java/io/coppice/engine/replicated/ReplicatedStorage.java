@@ -343,8 +343,9 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
   }
 
   @Override
-  public Optional<MissedChanges> changesSince(String mark) throws IOException {
-    return SchemaMarks.since(table, protocol.tenures(), mark);
+  public Optional<MissedChanges> changesSince(String mark, TableDefinition marked)
+      throws IOException {
+    return SchemaMarks.since(table, protocol.tenures(), mark, marked);
   }
 
   @Override
@@ -575,6 +576,9 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
       @Override
       public boolean hasFilesOfOther(List<WrittenPart> written, List<PartIds> parts)
           throws IOException {
+        if (!new ReplicaIds(replica, asked.version(), false).mayHaveIdsOfFiles()) {
+          return false;
+        }
         List<DedupIds.Ids> ids = idsWithFiles(written, parts);
         return protocol.tenures().during(tenure -> ReplicaIds.hasSomeOfOther(tenure, parts, ids));
       }

@@ -3,15 +3,20 @@ package io.coppice.engine.replicated;
 import io.coppice.coordination.Read;
 import io.coppice.coordination.SequentialName;
 import io.coppice.coordination.Znode;
+import io.coppice.engine.store.ReplicaSchema;
 import io.coppice.engine.table.ReplicaHooks.MissedChanges;
 import io.coppice.engine.table.StableColumns;
 import io.coppice.engine.table.TableState;
+import io.coppice.parts.table.TableDefinition;
+import io.coppice.replicated.replica.FormerSchema;
+import io.coppice.replicated.replica.RecomputingAlters;
 import io.coppice.replicated.replica.SchemaHistory;
 import io.coppice.replicated.replica.Shard;
 import io.coppice.replicated.replica.Tenure;
 import io.coppice.replicated.replica.Tenures;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -40,22 +45,28 @@ final class SchemaMarks {
     return id.isEmpty() ? "" : id + " " + version + " " + next;
   }
 
-  /** The ALTERs since a mark; empty if it is of another table. */
-  static Optional<MissedChanges> since(TableState table, Tenures tenures, String mark)
-      throws IOException {
+  /**
+   * The ALTERs since a mark with the definition {@code marked}; empty if it is of another table.
+   */
+  static Optional<MissedChanges> since(
+      TableState table, Tenures tenures, String mark, TableDefinition marked) throws IOException {
     String[] fields = mark.split(" ", 3);
     if (fields.length < 3 || !fields[0].equals(tenures.replica().shard().schemaId())) {
       return Optional.empty();
     }
     int version = Integer.parseInt(fields[1]);
-    SchemaHistory history = table.present().history().orElseThrow();
+    ReplicaSchema now = table.present().shape();
+    SchemaHistory history = now.history();
     // A replica that has skipped versions has learned their ALTERs from the mutations.
     boolean complete =
         version <= history.version()
             && (history.changes().tailMap(version, false).size() == history.version() - version
                 || !StableColumns.of(table).original().isEmpty()
                 || tenures.during(tenure -> isUntrimmedFrom(tenure, Long.parseLong(fields[2]))));
-    return Optional.of(new MissedChanges(history.since(version), complete));
+    List<FormerSchema> recomputing =
+        tenures.during(tenure -> RecomputingAlters.between(tenure, version, history.version()));
+    MissedAlters missed = new MissedAlters(table, version, recomputing, history, now.definition());
+    return Optional.of(new MissedChanges(missed.commands(marked), complete));
   }
 
   private static boolean isUntrimmedFrom(Tenure tenure, long number) {

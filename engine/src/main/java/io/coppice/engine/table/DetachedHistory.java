@@ -14,6 +14,7 @@ import io.coppice.parts.format.ChecksumsFile;
 import io.coppice.parts.format.ColumnsFile;
 import io.coppice.parts.name.DetachedName;
 import io.coppice.parts.name.PartName;
+import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.write.PartChange;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -112,20 +113,22 @@ public final class DetachedHistory {
     return new DetachedHistory(directory, missed);
   }
 
+  /** What a detached part must know of an ALTER whose mutation has some commands. */
+  public static List<Command> ofAlter(
+      TableDefinition before, TableDefinition after, List<Command> commands) {
+    return StaleColumns.withExpressions(
+        commands.stream().filter(DetachedHistory::keeps).toList(), before, after);
+  }
+
   /**
    * The file to write with an ALTER, by its name; none if no detached part misses anything.
    *
    * @param after the definition that the ALTER leads to
-   * @param commands of its mutation
+   * @param commands from {@link #ofAlter}
    */
   public static Map<String, String> after(
       TableState table, CreateTable after, List<Command> commands) throws IOException {
-    List<Command> kept =
-        new ArrayList<>(
-            StaleColumns.withExpressions(
-                commands.stream().filter(DetachedHistory::keeps).toList(),
-                table.definition(),
-                table.definition(after)));
+    List<Command> kept = new ArrayList<>(commands);
     if (!ttlRules(table.create()).equals(ttlRules(after))) {
       kept.add(new Alter.MaterializeTtl(Optional.empty()));
     }

@@ -149,9 +149,16 @@ public final class PartIntake {
             requireSameKeys(source);
             requireSameGranules(foreign.get().create().name(), source, to, name);
           }
-          missed =
-              fromAnotherTable(foreign.get().create(), source, foreign.get().pending(), to, name);
-          missed.addAll(sinceFrozenElsewhere(foreign.get(), source, detached));
+          Optional<List<Command>> since =
+              sinceFrozenOnOtherReplica(foreign.get(), source, detached);
+          if (!foreign.get().pending().isEmpty()) {
+            replace(to, name, foreign.get().pending(), forRewriting(source), OF_OLDER_PART);
+          }
+          if (since.isEmpty()) {
+            storeDefaults(source, to, name);
+          }
+          missed = definedOtherwise(foreign.get().create(), source);
+          missed.addAll(since.isPresent() ? since.get() : history().missedBy(detached));
         }
       }
       LoadedPart part = open(copied ? to : from, name, definition);
@@ -191,8 +198,8 @@ public final class PartIntake {
    */
   public void staged(CreateTable source, TableDefinition original, String directory, PartName name)
       throws IOException {
-    admit(
-        directory, directory, name, fromAnotherTable(source, original, List.of(), directory, name));
+    storeDefaults(original, directory, name);
+    admit(directory, directory, name, definedOtherwise(source, original));
   }
 
   /**
@@ -401,15 +408,15 @@ public final class PartIntake {
         .filter(any -> part.name().equals(PartitionCommands.detachedPart(table, detached).text()));
   }
 
-  /** The ALTERs that a part of another replica has missed. One of another table misses ours. */
-  private List<Command> sinceFrozenElsewhere(
+  /** The ALTERs that a part of another replica has missed; empty for one of another table. */
+  private Optional<List<Command>> sinceFrozenOnOtherReplica(
       FrozenPart part, TableDefinition source, String detached) throws IOException {
     Optional<ReplicaHooks.MissedChanges> changes =
         part.name().equals(PartitionCommands.detachedPart(table, detached).text())
-            ? table.hooks().changesSince(part.schemaMark())
+            ? table.hooks().changesSince(part.schemaMark(), source)
             : Optional.empty();
     if (changes.isPresent() && changes.get().complete()) {
-      return Recomputation.completed(source, definition, changes.get().commands());
+      return Optional.of(changes.get().commands());
     }
     Set<String> keys = TableDependencies.of(source).keyColumns();
     for (ColumnDefinition column : source.storedColumns()) {
@@ -423,7 +430,7 @@ public final class PartIntake {
             ChangeKeys.COPPICE_ALLOW_VALUE_LOSS);
       }
     }
-    return history().missedBy(detached);
+    return Optional.empty();
   }
 
   /** A frozen part whose way to the present definition is not recorded. */
@@ -432,21 +439,8 @@ public final class PartIntake {
     return part.isPresent() && since(part.get(), detached).isEmpty() ? part : Optional.empty();
   }
 
-  /**
-   * Brings a part to the definition of its own table, in its temporary directory. Returns the
-   * commands for the TTL rules, skip indexes and projections that this table defines otherwise.
-   */
-  private List<Command> fromAnotherTable(
-      CreateTable create,
-      TableDefinition source,
-      List<Command> pending,
-      String directory,
-      PartName name)
-      throws IOException {
-    if (!pending.isEmpty()) {
-      replace(directory, name, pending, forRewriting(source), OF_OLDER_PART);
-    }
-    storeDefaults(source, directory, name);
+  /** The commands for the TTL rules, skip indexes and projections that differ from a source's. */
+  private List<Command> definedOtherwise(CreateTable create, TableDefinition source) {
     List<Command> commands = new ArrayList<>(unfit(create, source, table.create(), definition));
     if (!definition.ttl().isEmpty()
         && !DetachedHistory.ttlRules(create).equals(DetachedHistory.ttlRules(table.create()))) {

@@ -69,8 +69,13 @@ public interface ReplicaHooks {
    */
   record MissedChanges(List<Alter.Command> commands, boolean complete) {}
 
-  /** The ALTERs since a {@link #schemaMark}; empty if that is of another table. */
-  default Optional<MissedChanges> changesSince(String mark) throws IOException {
+  /**
+   * The ALTERs since a {@link #schemaMark}; empty if that is of another table.
+   *
+   * @param marked the definition at that time
+   */
+  default Optional<MissedChanges> changesSince(String mark, TableDefinition marked)
+      throws IOException {
     return Optional.empty();
   }
 
