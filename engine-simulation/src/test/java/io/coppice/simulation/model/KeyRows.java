@@ -29,6 +29,9 @@ final class KeyRows {
   /** A change of one row, which gives each result that is allowed. */
   interface RowChange extends Function<Row, List<Row>> {}
 
+  /** A value that a column's TTL has put in the place of an expired one. */
+  record Replacement(long key, long value) {}
+
   private final Set<List<Row>> states;
 
   /** The schema and the time for which background work adds no state, to spare that search. */
@@ -253,13 +256,29 @@ final class KeyRows {
     return sorted(rows);
   }
 
+  /** The replacements of a row's expired values that would be others after a change of defaults. */
+  static Stream<Replacement> outdated(Row row, Schema before, Schema after, long nowSeconds) {
+    return before.fields().values().stream()
+        .filter(
+            field -> field.ttl().filter(time -> before.isDue(time, row, nowSeconds)).isPresent())
+        .map(Field::name)
+        .filter(name -> before.defaultValue(row, name) != after.defaultValue(row, name))
+        .map(name -> new Replacement(row.key(), before.defaultValue(row, name)));
+  }
+
   /** Whether the TTLs have nothing left to do in a state. */
-  static boolean isExpired(List<Row> state, Schema schema, long nowSeconds) {
+  static boolean isExpired(
+      List<Row> state, Schema schema, Set<Replacement> earlier, long nowSeconds) {
     List<Row> rows = active(state);
     long due = rows.stream().filter(row -> schema.isDue(row, nowSeconds)).count();
     // Only neighbours are rolled up, so each row that stays may divide a group.
     return due <= (rollsUp(schema) ? 1 + rows.size() - due : 0)
-        && rows.stream().allMatch(row -> dueFields(row, schema, nowSeconds).isEmpty());
+        && rows.stream()
+            .allMatch(
+                row ->
+                    dueFields(row, schema, nowSeconds).stream()
+                        .map(field -> new Replacement(row.key(), schema.value(row, field.name())))
+                        .allMatch(earlier::contains));
   }
 
   /** Whether a read of a state gives these rows. */

@@ -5,6 +5,7 @@ import io.coppice.simulation.model.Schema.Kind;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -47,6 +48,9 @@ final class ModelTable {
 
   /** The columns that an ALTER has computed again while some rows were detached or frozen. */
   final SortedSet<String> recomputedOutside = new TreeSet<>();
+
+  /** What TTLs may have stored under earlier defaults. These values need not be replaced again. */
+  final Set<KeyRows.Replacement> replacements = new HashSet<>();
 
   /** Whether parts were dropped since the last RESTORE began. */
   boolean hasDropped;
@@ -95,6 +99,7 @@ final class ModelTable {
     copy.begunRestores.addAll(begunRestores);
     copy.arriving.addAll(arriving);
     copy.recomputedOutside.addAll(recomputedOutside);
+    copy.replacements.addAll(replacements);
     copy.hasDropped = hasDropped;
     copy.additions.putAll(additions);
     copy.alterations.addAll(alterations);
@@ -124,6 +129,7 @@ final class ModelTable {
   /** The same, where some rows may be left out. */
   void addFrom(
       ModelTable source, Predicate<Row> which, UnaryOperator<Row> placed, Predicate<Row> optional) {
+    replacements.addAll(source.replacements);
     source.keys.forEach(
         (key, rows) -> {
           KeyRows copies =

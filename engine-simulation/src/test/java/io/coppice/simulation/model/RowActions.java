@@ -320,7 +320,9 @@ final class RowActions {
         && !change.table().sortsBySum
         && change.step().current()
         && change.step().line().calls().size() == 1) {
-      require(change, state -> KeyRows.isExpired(state, schema, change.step().beginSeconds()));
+      Set<KeyRows.Replacement> earlier = change.table().replacements;
+      require(
+          change, state -> KeyRows.isExpired(state, schema, earlier, change.step().beginSeconds()));
     }
   }
 

@@ -204,6 +204,10 @@ final class SchemaActions {
               field -> field.kind() == Kind.MATERIALIZED && altered.reads(field.name(), old.name()))
           .forEach(field -> table.recomputedOutside.add(field.name()));
     }
+    table
+        .rows()
+        .flatMap(row -> KeyRows.outdated(row, table.schema, altered, change.nowSeconds()))
+        .forEach(table.replacements::add);
     table.alter(altered, row -> renews ? altered.renewed(row, old.name()) : row);
     if (renews) {
       table.changeIds(id -> true, InsertId.Use::asDisturbed);
