@@ -51,22 +51,26 @@ public interface LocalTable {
   /** That of the definition of now. */
   SchemaHistory history();
 
-  /**
-   * Changes definition and history, durably and at once.
-   *
-   * @param skipped the {@link RecomputingAlters} between the two definitions
-   */
-  void adopt(UnaryOperator<CreateTable> change, SchemaHistory history, List<FormerSchema> skipped);
+  /** Changes definition and history, durably and at once. */
+  void adopt(UnaryOperator<CreateTable> change, SchemaHistory history);
+
+  /** The same for a replica that skips some {@link RecomputingAlters} between the definitions. */
+  default void adopt(
+      UnaryOperator<CreateTable> change, SchemaHistory history, List<FormerSchema> skipped) {
+    adopt(change, history);
+  }
 
   /** Whether an ALTER with this result and mutation is one of the {@link RecomputingAlters}. */
-  boolean recomputes(CreateTable after, List<Command> mutation);
+  default boolean recomputes(CreateTable after, List<Command> mutation) {
+    return false;
+  }
 
   /**
    * Changes the definition and begins the history anew. If that changes anything, inserts that have
    * begun are refused, because no history tells any more what became of their columns.
    */
   default void adoptRestored(UnaryOperator<CreateTable> change) {
-    adopt(change, SchemaHistory.NONE, List.of());
+    adopt(change, SchemaHistory.NONE);
   }
 
   /** Keeps a copy of the {@link RestoresZnode}, before the replica goes by that text. */

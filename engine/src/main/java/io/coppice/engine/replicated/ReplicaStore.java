@@ -158,6 +158,11 @@ final class ReplicaStore implements LocalTable {
   }
 
   @Override
+  public void adopt(UnaryOperator<CreateTable> change, SchemaHistory history) {
+    adopt(change, history, List.of());
+  }
+
+  @Override
   public void adopt(
       UnaryOperator<CreateTable> change, SchemaHistory history, List<FormerSchema> skipped) {
     // The wait for asynchronous inserts is outside the monitor, which a DETACH needs too.
@@ -273,7 +278,7 @@ final class ReplicaStore implements LocalTable {
 
   /** Changes what is this replica's own: settings and the comment. */
   synchronized void adopt(UnaryOperator<CreateTable> change) {
-    adopt(change, history(), List.of());
+    adopt(change, history());
   }
 
   @Override
