@@ -98,8 +98,8 @@ record Line(String machine, int session, boolean java, String text, List<Call> c
   }
 
   /**
-   * A renamed column is changed in a step of its own, and a new default or type may await a
-   * mutation.
+   * A renamed column is changed in a step of its own. A command awaits a mutation that names its
+   * column, and a new default or type may await any.
    */
   private static boolean commitsBefore(Call earlier, Call later) {
     String pair = earlier.action().name + " > " + later.action().name;
@@ -108,6 +108,8 @@ record Line(String machine, int session, boolean java, String text, List<Call> c
         || later.toString().contains("(SELECT ")
         || (pair.matches("RENAME COLUMN > (RENAME|MODIFY) .*|(MODIFY|CLEAR) .* > RENAME COLUMN")
             && !Collections.disjoint(earlier.columns(), later.columns()))
+        || (pair.matches("ALTER (UPDATE|DELETE) > (RENAME|DROP|CLEAR) COLUMN")
+            && !Collections.disjoint(List.of(earlier.toString().split("\\W+")), later.columns()))
         || pair.matches(
             "(ALTER (UPDATE|DELETE)|(CLEAR|MATERIALIZE) COLUMN|MODIFY an ALIAS) > "
                 + "(ADD COLUMN with|MODIFY|REMOVE) (a default|a type|to MATERIALIZED|an ALIAS)");
