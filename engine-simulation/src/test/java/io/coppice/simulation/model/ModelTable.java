@@ -284,7 +284,7 @@ final class ModelTable {
     if (!arriving.isEmpty()) {
       move(row -> arriving.contains(row.place()), row -> List.of(row, row.at(Row.ACTIVE)));
     }
-    if (schema.ttl().isPresent()) {
+    if (schema.expires()) {
       changeIds(id -> true, InsertId.Use::asDisturbed);
     }
     if (schema.fold() != Fold.NONE || schema.expires()) {
