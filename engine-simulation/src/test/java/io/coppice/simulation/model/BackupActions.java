@@ -233,8 +233,9 @@ final class BackupActions {
       return; // the interrupted run has finished this table, and not the other
     }
     String scope = place + ", partition " + change.call().partition();
-    boolean emptied =
-        table.mayLack(Row::active) && (table.hasDropped || !table.schema.fold().cancels());
+    // Only a table that stays open can have other rows that cancel the restored ones.
+    boolean mayCancel = table.schema.fold().cancels() && !change.get("besideRows").isEmpty();
+    boolean emptied = table.mayLack(Row::active) && (table.hasDropped || !mayCancel);
     if (resumes && !(emptied && change.either())) {
       if (table.rows().noneMatch(row -> row.place().equals(place))
           && !change.call().partition().isEmpty()
