@@ -401,13 +401,15 @@ public final class InsertCommit {
   /** Guards parts that are dropped together, although the table may have the rows of only some. */
   private void refuseIfPartlyLost() {
     if (partlyLost) {
+      boolean stored = all.stream().anyMatch(one -> one.taken().isPresent());
       EngineException refusal =
           replica.error(
               ErrorCode.DUPLICATE_DATA_PART,
               "the retry could lose or double rows, so it is refused: the table has some"
                   + " parts of an earlier attempt of this insert, but has since lost or dropped a"
-                  + " part. Find out which rows are missing, and insert only those. With"
-                  + " deduplicate_insert = 'disable' all rows are stored again, which doubles some");
+                  + " part.%s Find out which rows are missing, and insert only those. With"
+                  + " deduplicate_insert = 'disable' all rows are stored again, which doubles some",
+              stored ? " This attempt has already stored some of its other rows." : "");
       throw all.stream().allMatch(PartCommit::open) ? new Unfit(refusal) : refusal;
     }
   }

@@ -14,7 +14,8 @@ final class Refusals {
   private static final Pattern UNKNOWN_OUTCOME =
       Pattern.compile(
           "^(NETWORK_ERROR|KEEPER_EXCEPTION|UNKNOWN_STATUS_OF_\\w+|UNFINISHED|QUERY_WAS_CANCELLED|TIMEOUT_EXCEEDED) "
-              + "|^ABORTED mutation_\\d+.txt cannot run");
+              + "|^ABORTED mutation_\\d+.txt cannot run"
+              + "|has already stored some of its other rows");
 
   /** The further errors after which an insert, an ATTACH or a RESTORE may be done in part. */
   private static final Pattern INTERRUPTED = Pattern.compile("^(TABLE_IS_READ_ONLY|NO_ZOOKEEPER) ");
