@@ -191,7 +191,9 @@ final class LostParts {
 
   /** Leaves a part to the merge or mutation that made it, if that can be done here. */
   private boolean makeAgain(PartName part) {
-    if (!tenure.queue().open(other -> makes(other, part)).isEmpty()) {
+    List<QueueEntry> makers = tenure.queue().open(other -> makes(other, part));
+    if (!makers.isEmpty()) {
+      tenure.log().askForSources(makers.get(0));
       return true;
     }
     List<PartName> pieces = PartRegistry.within(replica.parts().activeIn(part.partition()), part);

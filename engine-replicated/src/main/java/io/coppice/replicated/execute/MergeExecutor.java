@@ -80,7 +80,7 @@ final class MergeExecutor {
       return;
     }
     if (against.isPresent()) {
-      askForSources(entry);
+      tenure.log().askForSources(entry);
       throw replica.error(
           ErrorCode.NO_REPLICA_HAS_PART,
           "part %s is not produced here, because %s, and no active replica has it yet; this is retried automatically",
@@ -240,19 +240,6 @@ final class MergeExecutor {
     return bytes >= replica.settings().number(ReplicaSettings.PREFER_FETCH_BYTES)
         && age(entry).compareTo(replica.settings().time(ReplicaSettings.PREFER_FETCH_AGE)) >= 0
         && !replica.stopped().contains(Activity.FETCHES);
-  }
-
-  private void askForSources(QueueEntry entry) {
-    List<String> wishes =
-        entry.sources().stream()
-            .filter(
-                source ->
-                    !tenure.queue().awaits(source) && replica.parts().covering(source).isEmpty())
-            .map(tenure.log()::wish)
-            .toList();
-    if (!wishes.isEmpty()) {
-      tenure.log().enqueue(wishes, List.of());
-    }
   }
 
   private String write(QueueEntry entry, PartName result) throws IOException {

@@ -11,11 +11,14 @@ import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSet;
 import io.coppice.replicated.log.Action;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.Deque;
 import java.util.EnumMap;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -622,6 +625,30 @@ public final class ReplicationQueue {
   /** Whether an open entry produces this very part. */
   public synchronized boolean awaits(PartName part) {
     return awaited.containsKey(part);
+  }
+
+  /**
+   * The parts that are neither here nor awaited, among the sources of an entry and of the entries
+   * that are to make those.
+   */
+  public synchronized Set<PartName> missingSources(QueueEntry entry) {
+    Set<PartName> missing = new LinkedHashSet<>();
+    Set<PartName> seen = new HashSet<>();
+    Deque<PartName> needed = new ArrayDeque<>(entry.sources());
+    while (!needed.isEmpty()) {
+      PartName source = needed.remove();
+      if (!seen.add(source) || parts.covering(source).isPresent()) {
+        continue;
+      }
+      List<QueueEntry> bringing =
+          byPartition.beside(source).filter(other -> other.produces().contains(source)).toList();
+      if (bringing.isEmpty()) {
+        missing.add(source);
+      } else if (bringing.stream().noneMatch(other -> other.sources().isEmpty())) {
+        needed.addAll(bringing.get(0).sources());
+      }
+    }
+    return missing;
   }
 
   /** Whether an open entry drops a part. */

@@ -438,6 +438,17 @@ public final class LogPuller {
         .text(replica.settings().format());
   }
 
+  /**
+   * Queues a fetch of each part that a merge or mutation needs, and that is neither here nor
+   * coming. Only an open fetch tells statements that this replica lacks rows.
+   */
+  public void askForSources(QueueEntry entry) {
+    List<String> wishes = tenure.queue().missingSources(entry).stream().map(this::wish).toList();
+    if (!wishes.isEmpty()) {
+      enqueue(wishes, List.of());
+    }
+  }
+
   /** Puts entries into the queue, in one transaction with other operations. 1 RTT. */
   public void enqueue(List<String> texts, List<Op> with) {
     List<String> paths =
