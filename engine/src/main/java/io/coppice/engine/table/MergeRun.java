@@ -12,6 +12,8 @@ import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSnapshot;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.table.TableDefinition.TtlKind;
+import io.coppice.parts.table.TableDefinition.TtlRule;
 import io.coppice.parts.table.TableDependencies;
 import java.io.IOException;
 import java.util.List;
@@ -103,17 +105,21 @@ final class MergeRun implements BackgroundTask {
     return deduplicates || CombinedRows.need(definition, patch);
   }
 
-  /** Whether it has computed columns that its sources lack, and whose values differ by now. */
+  /** Whether it has computed missing or expired values by defaults that differ by now. */
   boolean storesOtherDefaultsThan(TableDefinition now) {
     if (result.patch() || definition.columns().equals(now.columns())) {
       return false;
     }
-    Set<String> lacking =
-        definition.storedColumns().stream()
-            .map(ColumnDefinition::name)
-            .filter(name -> !loadedSources().stream().allMatch(part -> part.holds(name)))
+    Set<String> computed =
+        Stream.concat(
+                definition.storedColumns().stream()
+                    .map(ColumnDefinition::name)
+                    .filter(name -> !loadedSources().stream().allMatch(part -> part.holds(name))),
+                task.followedTtl().stream()
+                    .filter(rule -> rule.kind() == TtlKind.COLUMN)
+                    .map(TtlRule::column))
             .collect(Collectors.toSet());
-    return TableDependencies.of(definition).closure(lacking, any -> true).stream()
+    return TableDependencies.of(definition).closure(computed, any -> true).stream()
         .anyMatch(
             name ->
                 !definition
