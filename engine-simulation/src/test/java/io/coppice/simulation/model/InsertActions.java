@@ -315,6 +315,10 @@ final class InsertActions {
   }
 
   static void appendUpserts(Client client) {
+    // An upsert waits for mutations, and the appender's thread cannot finish the begun tasks.
+    if (Machines.hasMutations(client.table())) {
+      client.call(engine -> client.machines.finishTasks());
+    }
     append(client, client.table().appender(columnsOf(client).withUpserts()));
   }
 
