@@ -218,7 +218,12 @@ final class BackupActions {
    */
   private static void begin(Change change, String name, String place) {
     ModelTable backup = change.state().backups.get(backupKey(change.step().line(), name));
-    ModelTable table = change.state().tables.computeIfAbsent(name, any -> backup.emptyCopy());
+    boolean renames = !change.get("table").isEmpty() && !name.equals(change.get("backedUpTable"));
+    ModelTable table =
+        change
+            .state()
+            .tables
+            .computeIfAbsent(name, any -> renames ? backup.restoredAs(name) : backup.emptyCopy());
     boolean resumes =
         table.restores.contains(place)
             || (table.begunRestores.contains(place)

@@ -82,7 +82,16 @@ final class ModelTable {
   }
 
   ModelTable emptyCopy() {
-    ModelTable copy = new ModelTable(schema, path, deduplicates, uniqueKey);
+    return emptyCopy(path);
+  }
+
+  /** The table that a RESTORE creates under another name. */
+  ModelTable restoredAs(String name) {
+    return emptyCopy(replicated() ? path + "-default." + name : path);
+  }
+
+  private ModelTable emptyCopy(String newPath) {
+    ModelTable copy = new ModelTable(schema, newPath, deduplicates, uniqueKey);
     copy.varies = varies;
     copy.sortsBySum = sortsBySum;
     copy.shared = shared;
