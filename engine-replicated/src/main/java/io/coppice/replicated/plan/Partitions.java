@@ -421,7 +421,8 @@ public final class Partitions {
           }
           for (NewPart part :
               copying.of(new PartName(partition, 0, Long.MAX_VALUE, PartName.MAX_LEVEL))) {
-            String id = "blocks/" + partition + "_replace_from_" + part.header().totalChecksumHex();
+            String id =
+                "blocks/" + partition + TablePaths.ID_OF_COPY + part.header().totalChecksumHex();
             if (replace || StaleIds.freeForCopy(tenure, id)) {
               parts.add(
                   replace || !ids.add(id)

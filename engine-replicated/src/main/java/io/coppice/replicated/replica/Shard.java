@@ -26,6 +26,9 @@ import java.util.function.Predicate;
  * by assuming the oldest release. Thread-safe.
  */
 public final class Shard {
+  /** The default deduplication window. */
+  private static final int MAX_LISTED_IDS = 10_000;
+
   private final EntryTimes times = new EntryTimes(this);
 
   private final CatalogMark catalog = new CatalogMark();
@@ -43,6 +46,7 @@ public final class Shard {
   private volatile boolean allCurrent;
   private volatile boolean allReadPartitionIds;
   private volatile boolean oldIds = true;
+  private volatile boolean onlyIdsOfCopies;
   private volatile String schemaId = "";
 
   /**
@@ -178,14 +182,26 @@ public final class Shard {
         .anyMatch(mark -> !mark.identities() && !mark.loader());
   }
 
-  /** Finds out whether the table has deduplication ids of the old scheme. 1 RTT. */
+  /** Finds out whether the table has deduplication ids of the old scheme. 1 RTT if it has none. */
   public void lookForOldIds(Tenure tenure) {
-    oldIds = tenure.session().get(tenure.paths().blocks()).map(Znode::childCount).orElse(0) > 0;
+    int count = tenure.session().get(tenure.paths().blocks()).map(Znode::childCount).orElse(0);
+    onlyIdsOfCopies =
+        count > 0
+            && count <= MAX_LISTED_IDS
+            && Znodes.names(
+                    tenure.session().read(List.of(Read.children(tenure.paths().blocks()))).get(0))
+                .stream()
+                .allMatch(id -> id.contains(TablePaths.ID_OF_COPY));
+    oldIds = count > 0;
   }
 
-  /** Whether it had any at the last cleanup, or when a replica last became active. */
+  /**
+   * Whether it had any at the last cleanup, or when a replica last became active. No insert can
+   * have the id of a copied part. Those count only beside release 1.0.0, which must feed views
+   * alike.
+   */
   public boolean hasOldIds() {
-    return oldIds;
+    return oldIds && !(onlyIdsOfCopies && allCountRowsOfWholeBlocks());
   }
 
   /** Whether the replicas have been read at least once. */

@@ -31,6 +31,9 @@ public record TablePaths(String root) {
   /** The directory of the claims of tokens. The first claim creates it. */
   public static final String CLAIMS = "temp/coppice_claims";
 
+  /** Stands between the partition and the checksum in the id of a part from another table. */
+  public static final String ID_OF_COPY = "_replace_from_";
+
   /** The directories whose znodes leave with the window, or with their rows. */
   public static final List<String> WINDOW_DIRECTORIES =
       Stream.concat(ID_DIRECTORIES.stream(), Stream.of(CLAIMS)).toList();

@@ -13,6 +13,8 @@ import java.util.Set;
  * @param hasRows whether it has found some parts of the block
  * @param byFormerIds whether it knows the block by its former ids, or will write these
  * @param isCertain whether the table could look for all ids
+ * @param notesMarkWhole whether the notes that it has found would say that a view has got the block
+ *     whole. Those of the older kinds of id do not
  * @param conflicts whether it has some parts from another block, and a view would count them again
  * @param ofOthers the places of such parts that views can leave out instead, because a different
  *     insert stored them before the first attempt of this one
@@ -22,12 +24,13 @@ public record EarlierAttempts(
     boolean hasRows,
     boolean byFormerIds,
     boolean isCertain,
+    boolean notesMarkWhole,
     boolean conflicts,
     Set<Integer> ofOthers,
     Map<Integer, Optional<BlockNote>> notes) {
   /** The answer of a table that cannot tell. */
   public static final EarlierAttempts UNKNOWN =
-      new EarlierAttempts(false, true, false, false, Set.of(), Map.of());
+      new EarlierAttempts(false, true, false, false, false, Set.of(), Map.of());
 
   /** Whether a view has got the block only as a whole. */
   public boolean wasWhole() {
@@ -46,7 +49,7 @@ public record EarlierAttempts(
    * some from an earlier attempt.
    */
   public boolean wasDivided(List<PartIds> parts) {
-    return isCertain
+    return notesMarkWhole
         && !notes.isEmpty()
         && notes.keySet().stream()
             .allMatch(

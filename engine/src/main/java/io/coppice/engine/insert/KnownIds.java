@@ -222,6 +222,7 @@ public record KnownIds(
         ids.stream().flatMap(this::holders).findAny().isPresent(),
         ids.stream().anyMatch(part -> find(part.former()).isPresent()),
         true,
+        true,
         false,
         Set.of(),
         found);

@@ -251,9 +251,20 @@ public final class ReplicaIds {
         !known.isEmpty(),
         former || (known.isEmpty() && !byIdentity),
         !mayHaveIdsOfFiles(),
+        !mayHaveIdsOfFiles() || !former || isTokenOfCurrentKind(tenure, parts),
         conflicts,
         conflicts ? Set.of() : ofOthers,
         notes);
+  }
+
+  /**
+   * Both kinds write the unified id of a token, so only a missing old id tells them apart. 1 RTT.
+   */
+  private boolean isTokenOfCurrentKind(Tenure tenure, List<PartIds> parts) {
+    return byIdentity
+        && parts.stream().allMatch(PartIds::hasToken)
+        && read(tenure, parts, Optional.of(""), Map.of()).keySet().stream()
+            .noneMatch(id -> id.startsWith("blocks/"));
   }
 
   /**
