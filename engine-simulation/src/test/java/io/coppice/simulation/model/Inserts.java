@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -195,7 +196,26 @@ final class Inserts {
 
   // With deduplication
 
+  /** On a replica that lags, a name may mean another column. Equal values are then other rows. */
   static void deduplicated(Change change) {
+    ModelTable table = change.table();
+    List<String> named = columns(change.call());
+    Predicate<Schema> hasAll = schema -> schema.fields().keySet().containsAll(named);
+    boolean meansOthers =
+        change
+            .step()
+            .schema()
+            .filter(table::hasHad)
+            .filter(hasAll)
+            .filter(former -> !table.schemasFrom(former).stream().allMatch(hasAll))
+            .isPresent();
+    Predicate<InsertId> doubtful = id -> meansOthers && !id.identity().contains("#");
+    table.changeIds(doubtful, InsertId.Use::uncertain);
+    storeNewRows(change);
+    table.changeIds(doubtful, InsertId.Use::uncertain);
+  }
+
+  private static void storeNewRows(Change change) {
     ModelTable table = change.table();
     List<Map<String, Long>> rows = sent(change.call());
     if (!table.deduplicates) {
