@@ -75,11 +75,16 @@ public final class PartExpiry {
       firstRemaining = Math.min(firstRemaining, seconds);
     }
 
+    /** A row has expired, although the stored times say that none has. */
+    void noteEarly() {
+      stale = true;
+    }
+
     /** Replaces times that have proved stale by those of the rows that remain. */
     void renewIfStale() {
       if (stale) {
-        first = firstRemaining;
-        last = lastRemaining;
+        first = firstRemaining == Long.MAX_VALUE ? 0 : firstRemaining;
+        last = Math.max(first, lastRemaining);
       }
     }
 

@@ -199,6 +199,9 @@ final class RolledUpExpiry implements ExpiryRule {
           order[left++] = row;
         }
       }
+      if (any && due.firstSeconds() > due.nowSeconds()) {
+        times.noteEarly();
+      }
       if (any) {
         unstored.read(
             rows,
