@@ -212,7 +212,10 @@ final class ModelRun implements AutoCloseable {
       outcome = Outcome.REFUSED;
     } catch (EngineException e) {
       error = Optional.of(e);
-      outcome = client.changed ? Outcome.UNKNOWN : Refusals.outcome(line, e);
+      outcome =
+          client.changed || (!current && Refusals.mayFollowLateAlter(line, e))
+              ? Outcome.UNKNOWN
+              : Refusals.outcome(line, e);
       machines.world.trace(() -> Refusals.text(e));
       // A replica can assign a merge at any time.
       if (rested

@@ -139,6 +139,13 @@ final class Refusals {
         : Outcome.REFUSED;
   }
 
+  /** A lagging replica may learn of an ALTER when its RESTORE has filled the first table. */
+  static boolean mayFollowLateAlter(Line line, EngineException error) {
+    return line.has(BackupActions.RESTORES)
+        && BackupActions.tables(line).size() > 1
+        && text(error).contains("can't restore into CREATE TABLE");
+  }
+
   /**
    * A replica refuses reads while it could show a part of a transaction. After a start or a clone,
    * that can outlast its queue.
