@@ -1,6 +1,7 @@
 package io.coppice.parts.write;
 
 import io.coppice.language.expression.Expression;
+import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.NullableType;
@@ -93,11 +94,20 @@ public record PartChange(
 
     /**
      * From the old values to the new, over the column by its old name: NULL becomes the default of
-     * the table's column where the new type has none.
+     * the table's column where the new type has none. See {@link #refusesNulls} for the exception.
      *
      * @param name that the column has now
      */
     ColumnExpression conversion(String name, TableDefinition table) {
+      if (table.column(name).filter(now -> refusesNulls(stored, wanted, now)).isPresent()) {
+        return ColumnExpression.labelled(
+            "the default of column "
+                + name
+                + " reads other columns, so it cannot replace NULLs in a change of type;"
+                + " give those rows a value with UPDATE first",
+            ExpressionCompiler.of(Map.of(oldName, stored))
+                .compile(ExpressionCompiler.stored(through(between), wanted)));
+      }
       Optional<Expression> otherwise =
           table
               .column(name)
@@ -123,6 +133,19 @@ public record PartChange(
     gone = Collections.unmodifiableSet(new TreeSet<>(gone));
     droppedProjections = Set.copyOf(droppedProjections);
     droppedIndexes = Collections.unmodifiableSet(new TreeSet<>(droppedIndexes));
+  }
+
+  /**
+   * Whether a change of type has no value for a NULL of a column. A conversion sees only its own
+   * column, so it cannot compute a default that reads others.
+   */
+  public static boolean refusesNulls(DataType from, DataType to, ColumnDefinition column) {
+    return from.nullable()
+        && !to.nullable()
+        && column
+            .expression()
+            .filter(value -> !ExpressionRewriter.freeNames(value).isEmpty())
+            .isPresent();
   }
 
   /** No change of a part with these columns. */

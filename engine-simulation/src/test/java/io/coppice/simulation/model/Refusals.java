@@ -61,6 +61,8 @@ final class Refusals {
               "Another replica has attached a merged part with these rows."),
           lasting("has no DEFAULT that could be removed", "The column has no default."),
           lasting("^TABLE_ALREADY_EXISTS ", "The table is attached."),
+          lasting(
+              "cannot replace NULLs in a change of type", "A conversion reads no other column."),
           lasting("needs a value for its NULLs", "A NULL would have no value in the new type."),
           lasting(
               "already has producers with the names",

@@ -263,7 +263,9 @@ public final class AlterPreflight {
     for (Alter.ModifyColumn modify : conversions(alteration, after)) {
       String name = modify.column().name();
       DataType from = before.column(name).orElseThrow().type();
-      if (ValueLoss.isPossible(from, after.column(name).orElseThrow().type())
+      ColumnDefinition now = after.column(name).orElseThrow();
+      if (ValueLoss.isPossible(from, now.type())
+          || PartChange.refusesNulls(from, now.type(), now)
           || (Collections.frequency(alteration.converted(), name) > 1
               && ValueLoss.isPossible(from, modify.column().type().orElseThrow()))) {
         return true;
