@@ -33,6 +33,7 @@ public final class PartExpiry {
     private Optional<Boolean> finished = Optional.empty();
     private long firstRemaining = Long.MAX_VALUE;
     private long lastRemaining;
+    private long lastRolledUp;
     private boolean stale;
 
     /** A row expires at that time; 0 is never. */
@@ -73,6 +74,7 @@ public final class PartExpiry {
      */
     void expect(long seconds) {
       firstRemaining = Math.min(firstRemaining, seconds);
+      lastRolledUp = Math.max(lastRolledUp, seconds);
     }
 
     /** A row has expired, although the stored times say that none has. */
@@ -81,10 +83,11 @@ public final class PartExpiry {
     }
 
     /** Replaces times that have proved stale by those of the rows that remain. */
-    void renewIfStale() {
+    void renewIfStale(long nowSeconds) {
       if (stale) {
         first = firstRemaining == Long.MAX_VALUE ? 0 : firstRemaining;
-        last = Math.max(first, lastRemaining);
+        last = lastRemaining != 0 ? lastRemaining : lastRolledUp;
+        finish(lastRemaining == 0 && lastRolledUp <= nowSeconds); // this part alone needs no merge
       }
     }
 
