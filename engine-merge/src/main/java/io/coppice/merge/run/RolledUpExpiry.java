@@ -362,8 +362,8 @@ final class RolledUpExpiry implements ExpiryRule {
   public Optional<MergedBlock> end() {
     Optional<MergedBlock> last = heldBack();
     if (!due.last()) {
-      times.renewIfStale(
-          due.nowSeconds()); // a last time that no row has would keep the rule unfinished
+      // A last time that no row has would keep the rule unfinished.
+      times.renewIfStale(due.nowSeconds());
     }
     return last;
   }
