@@ -11,7 +11,6 @@ import org.junit.jupiter.api.Test;
 @Tag("simulation")
 @Tag("extended")
 class FrozenOnAnotherReplicaTest extends TwoReplicas {
-  private static final String PART = "0_0_0_0";
   private static final String ATTACH = "ALTER TABLE t ATTACH PARTITION 0";
   private static final String KEPT = "finished_mutations_to_keep = 1";
 
